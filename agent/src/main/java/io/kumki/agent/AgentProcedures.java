@@ -14,8 +14,8 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 
 /** Connects the procedures to the loop and to the REST API. */
 final class AgentProcedures implements ProcedureControl {
@@ -57,10 +57,10 @@ final class AgentProcedures implements ProcedureControl {
         this.restores = new AgentRestores(vertx, parts, wake);
     }
 
-    private Future<List<String>> refreshConfiguration() {
+    private Future<Optional<String>> refreshConfiguration() {
         return parts.server
                 .applyConfiguration(parts.configuration.postgres())
-                .map(_ -> parts.server.parameterProblems());
+                .map(_ -> parts.server.failedStart());
     }
 
     private Future<Buffer> download(String url, long offset) {

@@ -140,7 +140,7 @@ public final class FakeStore implements OperatorStore {
     public Future<WriteOutcome> putConfig(Map<String, Object> values, OptionalLong expected) {
         if (full) {
             return Future.succeededFuture(
-                    new WriteOutcome.Rejected("etcd at e:1 refused: no space"));
+                    new WriteOutcome.Rejected("etcd at e:1 refused: no space", true));
         }
         long revision = view.config().map(DynamicConfig::modRevision).orElse(0L);
         if (expected.isPresent() && expected.getAsLong() != revision) {

@@ -8,6 +8,8 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
@@ -54,8 +56,8 @@ public final class Views {
                         Optional.of("postgres://127.0.0.1:" + port + "/postgres"),
                         Optional.of("http://127.0.0.1:1/patroni"),
                         Optional.empty()),
-                Member.Status.of("running", role, "4.1.4"),
-                new Member.WalProgress(lsn, lsn, lsn, replication, 5),
+                Member.Status.of(ServerState.RUNNING, new ServerRole(role), "4.1.4"),
+                new Member.WalProgress(lsn, lsn, lsn, replication.map(ReplicationState::new), 5),
                 Tags.NONE,
                 1);
     }

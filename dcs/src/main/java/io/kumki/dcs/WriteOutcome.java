@@ -10,25 +10,19 @@ public sealed interface WriteOutcome {
      */
     record Applied(long revision) implements WriteOutcome {}
 
-    /** Nothing was written, because the condition failed or the store refused the request. */
-    record Rejected(String reason) implements WriteOutcome {
+    /**
+     * Nothing was written, because the condition failed or the store refused the request.
+     *
+     * @param byEtcd whether the cause is one like etcd's quota or a missing permission, and not
+     *     another writer
+     */
+    record Rejected(String reason, boolean byEtcd) implements WriteOutcome {
 
         /** The reason if the key's lease has expired. Refresh the lease, then repeat the write. */
         public static final String LEASE_NOT_FOUND = "lease not found";
 
-        /** How the reason begins if etcd refused the request itself. The endpoint follows. */
-        public static final String BY_ETCD = "etcd at ";
-
-        /**
-         * Whether the cause is one like etcd's quota or a missing permission, and not another
-         * writer.
-         */
-        public boolean byEtcd() {
-            return reason.startsWith(BY_ETCD);
-        }
-
-        public boolean leaseNotFound() {
-            return reason.equals(LEASE_NOT_FOUND);
+        public Rejected(String reason) {
+            this(reason, false);
         }
     }
 

@@ -14,6 +14,8 @@ import io.kumki.dcs.cluster.Member.Addresses;
 import io.kumki.dcs.cluster.Member.Status;
 import io.kumki.dcs.cluster.Member.WalProgress;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -146,7 +148,8 @@ public abstract class ClusterStoreContract {
         WriteOutcome outcome = get(store.acquireLeader(A, 4711, ANY_REVISION));
 
         assertThat(outcome).isInstanceOf(WriteOutcome.Rejected.class);
-        assertThat(((WriteOutcome.Rejected) outcome).leaseNotFound()).isTrue();
+        assertThat(((WriteOutcome.Rejected) outcome).reason())
+                .isEqualTo(WriteOutcome.Rejected.LEASE_NOT_FOUND);
         assertThat(read().leader()).isEmpty();
     }
 
@@ -261,12 +264,12 @@ public abstract class ClusterStoreContract {
                                 Optional.of("postgres://10.0.0.1:5432/postgres"),
                                 Optional.of("http://10.0.0.1:8008/patroni"),
                                 Optional.empty()),
-                        Status.of("running", "replica", "4.1.4"),
+                        Status.of(ServerState.RUNNING, ServerRole.REPLICA, "4.1.4"),
                         new WalProgress(
                                 Optional.of(new Lsn(4096)),
                                 Optional.of(new Lsn(4096)),
                                 Optional.of(new Lsn(2048)),
-                                Optional.of("streaming"),
+                                Optional.of(ReplicationState.STREAMING),
                                 3),
                         Tags.of(Map.of("nofailover", true, "failover_priority", 2)),
                         lease);

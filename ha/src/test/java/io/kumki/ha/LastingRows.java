@@ -8,6 +8,8 @@ import static io.kumki.ha.Situations.standby;
 import static java.time.Duration.ofSeconds;
 
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.model.LocalServer.ClusterState;
@@ -134,14 +136,20 @@ final class LastingRows {
                         "not named by failsafe, and who is has nothing to lead with",
                         race().set("failsafe_mode", true)
                                 .failsafe("n1", "n3")
-                                .heard("n1", new PeerAnswer.NoPosition("stopped", "uninitialized"))
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPED, ServerRole.UNINITIALIZED))
                                 .heard("n3", peer(1000)),
                         "election.wins"),
                 row(
                         "not named by failsafe, and the server of who is may be a primary soon",
                         race().set("failsafe_mode", true)
                                 .failsafe("n1", "n3")
-                                .heard("n1", new PeerAnswer.NoPosition("crashed", "primary"))
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.CRASHED, ServerRole.PRIMARY))
                                 .heard("n3", peer(1000)),
                         "election.not-in-failsafe"));
     }

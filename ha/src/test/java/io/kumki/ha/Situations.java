@@ -9,6 +9,8 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
@@ -256,7 +258,7 @@ public final class Situations {
     public static PeerAnswer.Reached peerWithReady(Tags tags, String... slots) {
         return new PeerAnswer.Reached(
                 false,
-                "running",
+                ServerState.RUNNING,
                 POSITION,
                 2,
                 tags,
@@ -270,7 +272,7 @@ public final class Situations {
     public static PeerAnswer.Reached restartedPeer(long position) {
         return new PeerAnswer.Reached(
                 false,
-                "running",
+                ServerState.RUNNING,
                 new Lsn(position),
                 2,
                 Tags.NONE,
@@ -281,7 +283,8 @@ public final class Situations {
     }
 
     public static PeerAnswer.Reached peer(boolean primary, long position, int timeline, Tags tags) {
-        return new PeerAnswer.Reached(primary, "running", new Lsn(position), timeline, tags, false);
+        return new PeerAnswer.Reached(
+                primary, ServerState.RUNNING, new Lsn(position), timeline, tags, false);
     }
 
     /** A standby that runs and receives nothing, or is on this timeline. */
@@ -297,7 +300,7 @@ public final class Situations {
                                 member.wal().location(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                replicationState,
+                                replicationState.map(ReplicationState::new),
                                 timeline),
                         member.tags(),
                         member.leaseId()));
@@ -316,14 +319,16 @@ public final class Situations {
                         Optional.of(POSITION),
                         Optional.empty(),
                         Optional.empty(),
-                        role.equals("replica") ? Optional.of("streaming") : Optional.empty(),
+                        role.equals("replica")
+                                ? Optional.of(ReplicationState.STREAMING)
+                                : Optional.empty(),
                         2);
         members.put(
                 key,
                 new Member(
                         key,
                         addresses,
-                        Member.Status.of("running", role, "4.1.4"),
+                        Member.Status.of(ServerState.RUNNING, new ServerRole(role), "4.1.4"),
                         wal,
                         memberTags,
                         9));
@@ -338,7 +343,8 @@ public final class Situations {
                         new Member(
                                 old.name(),
                                 old.addresses(),
-                                Member.Status.of("creating replica", "replica", "4.1.4"),
+                                Member.Status.of(
+                                        ServerState.CREATING_REPLICA, ServerRole.REPLICA, "4.1.4"),
                                 old.wal(),
                                 old.tags(),
                                 old.leaseId()));

@@ -11,6 +11,8 @@ import static java.time.Duration.ofSeconds;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.model.Divergence;
@@ -67,7 +69,10 @@ public final class StandbyClusterRows {
                                 new Member(
                                         n1.name(),
                                         n1.addresses(),
-                                        Member.Status.of("running", "standby_leader", "4.1.4"),
+                                        Member.Status.of(
+                                                ServerState.RUNNING,
+                                                ServerRole.STANDBY_LEADER,
+                                                "4.1.4"),
                                         n1.wal(),
                                         n1.tags(),
                                         n1.leaseId()));
@@ -254,7 +259,7 @@ public final class StandbyClusterRows {
                                         n1.wal().location(),
                                         Optional.empty(),
                                         Optional.empty(),
-                                        Optional.of("streaming"),
+                                        Optional.of(ReplicationState.STREAMING),
                                         2),
                                 n1.tags(),
                                 n1.leaseId()));
@@ -339,7 +344,8 @@ public final class StandbyClusterRows {
                             new Member(
                                     member.name(),
                                     member.addresses(),
-                                    Member.Status.of("stopped", "uninitialized", "4.1.4"),
+                                    Member.Status.of(
+                                            ServerState.STOPPED, ServerRole.UNINITIALIZED, "4.1.4"),
                                     member.wal(),
                                     member.tags(),
                                     member.leaseId()));

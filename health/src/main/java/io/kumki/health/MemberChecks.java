@@ -3,6 +3,7 @@ package io.kumki.health;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.Question.Answer;
 import java.time.Duration;
@@ -23,9 +24,6 @@ final class MemberChecks {
     private static final int LOW_FREE_PERCENT = 10;
     private static final int CRITICAL_FREE_PERCENT = 3;
     private static final int FULL_SOON_MINUTES = 60;
-
-    /** {@link Proofs} reports this problem of a pooler, with its cause. */
-    private static final String POOLED_LOGIN = "new clients can't log in through the pooler";
 
     private final Report report;
     private final String name;
@@ -165,7 +163,8 @@ final class MemberChecks {
         pooler.path("problems")
                 .valueStream()
                 .filter(problem ->
-                        facts.own().isEmpty() || !problem.asText().startsWith(POOLED_LOGIN))
+                        facts.own().isEmpty()
+                                || !problem.asText().startsWith(ReportPhrases.POOLED_LOGIN_FAILS))
                 .forEach(problem ->
                         findings.add(
                                 Check.pooler

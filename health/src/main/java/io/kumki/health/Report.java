@@ -6,6 +6,8 @@ import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ReplicationState;
+import io.kumki.dcs.cluster.ServerState;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -65,12 +67,12 @@ public record Report(
         return Optional.of(status.path(field).asText("")).filter(text -> !text.isEmpty());
     }
 
-    public String state() {
-        return text("state").orElse("unreachable");
+    public ServerState state() {
+        return new ServerState(text("state").orElse("unreachable"));
     }
 
     public boolean running() {
-        return state().equals("running");
+        return state().is(ServerState.RUNNING);
     }
 
     /** Whether its server takes writes. */
@@ -98,7 +100,9 @@ public record Report(
     /** Patroni before 3.0.4 doesn't report this itself, but the member that sends the WAL does. */
     public boolean streams(List<Report> group) {
         if (status.has("kumki") || status.has("replication_state")) {
-            return running() && text("replication_state").equals(Optional.of("streaming"));
+            return running()
+                    && text("replication_state")
+                            .equals(Optional.of(ReplicationState.STREAMING.text()));
         }
         return running()
                 && group.stream()

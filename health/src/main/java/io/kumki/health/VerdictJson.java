@@ -71,7 +71,7 @@ public final class VerdictJson {
     private static Map<String, Object> member(Report report, Optional<Report> leader) {
         Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", report.name());
-        fields.put("state", report.state());
+        fields.put("state", report.state().text());
         report.member().site().ifPresent(site -> fields.put("site", site.value()));
         leader.filter(head -> head.running() && report.running() && !head.equals(report))
                 .ifPresent(head ->

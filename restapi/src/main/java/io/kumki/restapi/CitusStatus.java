@@ -46,8 +46,6 @@ public record CitusStatus(
     /** The group's leader, if it reports a running primary. */
     public static Optional<Member> primaryOf(ClusterView group) {
         return group.leaderMember()
-                .filter(leader ->
-                        leader.status().role().equals("primary")
-                                && leader.status().state().equals("running"));
+                .filter(leader -> leader.status().primary() && leader.status().running());
     }
 }

@@ -4,7 +4,10 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.Volumes;
@@ -166,9 +169,9 @@ public record NodeSnapshot(
      */
     @RecordBuilder
     public record ServerStatus(
-            String state,
-            String role,
-            String rememberedRole,
+            ServerState state,
+            ServerRole role,
+            ServerRole rememberedRole,
             Optional<Answer> answer,
             Optional<String> systemIdentifier,
             SortedMap<String, ParameterChange> pendingRestart,
@@ -188,9 +191,9 @@ public record NodeSnapshot(
 
         /** For a server without a running base backup or parameter problems. */
         public ServerStatus(
-                String state,
-                String role,
-                String rememberedRole,
+                ServerState state,
+                ServerRole role,
+                ServerRole rememberedRole,
                 Optional<Answer> answer,
                 Optional<String> systemIdentifier,
                 SortedMap<String, ParameterChange> pendingRestart,
@@ -212,9 +215,9 @@ public record NodeSnapshot(
 
         /** For a server that also isn't stalled. */
         public ServerStatus(
-                String state,
-                String role,
-                String rememberedRole,
+                ServerState state,
+                ServerRole role,
+                ServerRole rememberedRole,
                 Optional<Answer> answer,
                 Optional<String> systemIdentifier,
                 SortedMap<String, ParameterChange> pendingRestart) {
@@ -308,7 +311,10 @@ public record NodeSnapshot(
     /** Returns a copy without the server's answer. */
     public NodeSnapshot withoutAnswer() {
         return withServer(
-                server.withState(server.state().equals("running") ? "unknown" : server.state())
+                server.withState(
+                                server.state().is(ServerState.RUNNING)
+                                        ? ServerState.UNKNOWN
+                                        : server.state())
                         .withRole(server.rememberedRole())
                         .withAnswer(Optional.empty()));
     }
@@ -328,7 +334,7 @@ public record NodeSnapshot(
             Wal wal,
             int timeline,
             Optional<Lsn> leaderEndLsn,
-            Optional<String> replicationState,
+            Optional<ReplicationState> replicationState,
             List<Sender> senders) {}
 
     /** The WAL positions of a primary or a standby. */

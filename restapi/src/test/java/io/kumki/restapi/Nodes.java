@@ -9,6 +9,8 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -77,12 +79,12 @@ public final class Nodes {
                         Optional.of("postgres://Host_" + name + ":5433/postgres"),
                         Optional.of("http://127.0.0.1:8008/patroni"),
                         Optional.empty()),
-                Member.Status.of("running", role, "4.1.4"),
+                Member.Status.of(ServerState.RUNNING, new ServerRole(role), "4.1.4"),
                 new Member.WalProgress(
                         location,
                         standby ? location : Optional.empty(),
                         standby ? location : Optional.empty(),
-                        standby ? Optional.of("streaming") : Optional.empty(),
+                        standby ? Optional.of(ReplicationState.STREAMING) : Optional.empty(),
                         2),
                 Tags.NONE,
                 1);
@@ -200,12 +202,24 @@ public final class Nodes {
     }
 
     public static Answer answer(Wal wal, Optional<String> replicationState) {
-        return new Answer(STARTED, 150020, wal, 2, Optional.empty(), replicationState, List.of());
+        return new Answer(
+                STARTED,
+                150020,
+                wal,
+                2,
+                Optional.empty(),
+                replicationState.map(ReplicationState::new),
+                List.of());
     }
 
     public static ServerStatus server(String state, String role, Optional<Answer> answer) {
         return new ServerStatus(
-                state, role, role, answer, Optional.of("7000000000000000001"), new TreeMap<>());
+                new ServerState(state),
+                new ServerRole(role),
+                new ServerRole(role),
+                answer,
+                Optional.of("7000000000000000001"),
+                new TreeMap<>());
     }
 
     /** The standby, which doesn't move for so long although its leader is ahead. */

@@ -27,9 +27,7 @@ final class RemoteCheckup {
         Optional<Upstream> upstream =
                 RemoteSource.upstream(config.self(server.canRewind()), remote);
         boolean primary =
-                cluster.leaderMember()
-                        .filter(leader -> leader.status().role().equals("primary"))
-                        .isPresent();
+                cluster.leaderMember().filter(leader -> leader.status().primary()).isPresent();
         return upstream.isEmpty()
                 ? Future.succeededFuture(new RemoteCheck.Fine())
                 : server.foresee(upstream.get())

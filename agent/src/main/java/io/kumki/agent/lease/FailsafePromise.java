@@ -8,6 +8,8 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.model.LocalServer;
@@ -146,7 +148,7 @@ public final class FailsafePromise {
                         Optional.of(call.connUrl()).filter(url -> !url.isEmpty()),
                         Optional.of(call.apiUrl()).filter(url -> !url.isEmpty()),
                         Optional.empty()),
-                Member.Status.of("running", "primary", ""),
+                Member.Status.of(ServerState.RUNNING, ServerRole.PRIMARY, ""),
                 Member.WalProgress.UNKNOWN,
                 Tags.NONE,
                 0);

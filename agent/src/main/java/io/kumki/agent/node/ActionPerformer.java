@@ -471,7 +471,7 @@ final class ActionPerformer {
     private static Outcome outcome(WriteOutcome outcome) {
         return switch (outcome) {
             case WriteOutcome.Applied _ -> DONE;
-            case WriteOutcome.Rejected(String reason) -> new Outcome.Refused(reason);
+            case WriteOutcome.Rejected(String reason, _) -> new Outcome.Refused(reason);
             case WriteOutcome.Unknown(String reason) -> new Outcome.StoreSilent(reason);
         };
     }

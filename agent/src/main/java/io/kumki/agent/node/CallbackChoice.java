@@ -1,10 +1,10 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.postgres.PostgresServer;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.OperationOutcome;
 import io.kumki.ha.model.StandbyTarget;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 
@@ -15,26 +15,8 @@ import java.util.OptionalInt;
  */
 final class CallbackChoice {
 
-    private enum Role {
-        UNKNOWN,
-        PRIMARY,
-        REPLICA,
-        STANDBY_LEADER,
-        /** A primary or standby leader that can't be started any more. */
-        DEMOTED;
-
-        static Role of(StandbyTarget target) {
-            return target.remote() ? STANDBY_LEADER : REPLICA;
-        }
-
-        /** In the contract's words; an unknown role is a replica's until it is seen. */
-        String text() {
-            return this == UNKNOWN ? "replica" : name().toLowerCase(Locale.ROOT);
-        }
-    }
-
     private final PostgresServer server;
-    private Role role = Role.UNKNOWN;
+    private ServerRole role = ServerRole.NONE;
     private Optional<Operation> starting = Optional.empty();
 
     CallbackChoice(PostgresServer server) {
@@ -45,9 +27,9 @@ final class CallbackChoice {
         if ((operation instanceof Operation.StartPrimary
                         || operation instanceof Operation.StartStandby)
                 && outcome instanceof OperationOutcome.Failed
-                && (role == Role.PRIMARY || role == Role.STANDBY_LEADER)) {
-            role = Role.DEMOTED;
-            server.callback("on_role_change", role.text());
+                && role.is(ServerRole.PRIMARY, ServerRole.STANDBY_LEADER)) {
+            role = ServerRole.DEMOTED;
+            server.callback("on_role_change", role);
         }
         starting =
                 outcome instanceof OperationOutcome.StillStarting
@@ -59,12 +41,12 @@ final class CallbackChoice {
     }
 
     /**
-     * Another may lead, and the server here is down, whatever ended it: what follows the role, such
-     * as an address, has to go.
+     * Another member may lead, and the local server is down. So the callback must remove whatever
+     * belongs to the leader, such as a virtual address.
      */
     void leadershipEnded() {
-        if (role == Role.PRIMARY || role == Role.STANDBY_LEADER) {
-            role = Role.DEMOTED;
+        if (role.is(ServerRole.PRIMARY, ServerRole.STANDBY_LEADER)) {
+            role = ServerRole.DEMOTED;
             server.demoted();
         }
     }
@@ -72,26 +54,29 @@ final class CallbackChoice {
     private void succeeded(Operation operation) {
         switch (operation) {
             case Operation.StartPrimary start -> {
-                boolean onlyStarts = role == Role.UNKNOWN || role == Role.PRIMARY;
-                started(Role.PRIMARY);
+                boolean onlyStarts = role.is(ServerRole.NONE, ServerRole.PRIMARY);
+                started(ServerRole.PRIMARY);
                 if (start.elected() && onlyStarts) {
-                    server.callback("on_role_change", "primary");
+                    server.callback("on_role_change", ServerRole.PRIMARY);
                 }
             }
-            case Operation.FinishBootstrap(), Operation.RecoverBackup() -> started(Role.PRIMARY);
+            case Operation.FinishBootstrap(), Operation.RecoverBackup() ->
+                    started(ServerRole.PRIMARY);
             case Operation.Promote() -> {
-                role = Role.PRIMARY;
-                server.callback("on_role_change", "primary");
+                role = ServerRole.PRIMARY;
+                server.callback("on_role_change", ServerRole.PRIMARY);
             }
             case Operation.StartStandby(StandbyTarget target, OptionalInt _) ->
-                    started(Role.of(target));
-            case Operation.CloneRemote _ -> started(Role.STANDBY_LEADER);
+                    started(roleOf(target));
+            case Operation.CloneRemote _ -> started(ServerRole.STANDBY_LEADER);
             case Operation.Follow(StandbyTarget target) -> {
-                if (role != Role.of(target)) {
-                    started(Role.of(target));
+                if (!role.is(roleOf(target))) {
+                    started(roleOf(target));
                 }
             }
-            case Operation.Restart _ -> server.callback("on_restart", role.text());
+            case Operation.Restart _ ->
+                    server.callback(
+                            "on_restart", role.is(ServerRole.NONE) ? ServerRole.REPLICA : role);
             case Operation.StepDown _,
                     Operation.DemoteCluster(),
                     Operation.StopInTime _,
@@ -115,14 +100,18 @@ final class CallbackChoice {
         Optional<Operation> started = starting;
         starting = Optional.empty();
         started.ifPresent(this::succeeded);
-        if (role == Role.UNKNOWN) {
-            started(primary ? Role.PRIMARY : Role.REPLICA);
+        if (role.is(ServerRole.NONE)) {
+            started(primary ? ServerRole.PRIMARY : ServerRole.REPLICA);
         }
     }
 
-    private void started(Role now) {
-        boolean changed = role != Role.UNKNOWN && role != now;
+    private void started(ServerRole now) {
+        boolean changed = !role.is(ServerRole.NONE) && !role.is(now);
         role = now;
-        server.callback(changed ? "on_role_change" : "on_start", now.text());
+        server.callback(changed ? "on_role_change" : "on_start", now);
+    }
+
+    private static ServerRole roleOf(StandbyTarget target) {
+        return target.remote() ? ServerRole.STANDBY_LEADER : ServerRole.REPLICA;
     }
 }

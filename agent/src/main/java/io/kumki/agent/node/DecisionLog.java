@@ -3,6 +3,7 @@ package io.kumki.agent.node;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.Operation;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.NodeSnapshot;
 import java.time.Instant;
@@ -117,7 +118,8 @@ final class DecisionLog {
     static String describe(Action action) {
         return switch (action) {
             case Action.Start(var operation) ->
-                    operation.title().startsWith("start ")
+                    operation instanceof Operation.StartPrimary
+                                    || operation instanceof Operation.StartStandby
                             ? operation.title()
                             : "start " + operation.title();
             case Action.AskMembers(var members) -> "ask " + members.size() + " members";

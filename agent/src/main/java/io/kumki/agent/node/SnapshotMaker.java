@@ -5,6 +5,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.election.CrashLoop;
 import io.kumki.ha.election.FinalVotes;
 import io.kumki.ha.history.EarlierCopy;
@@ -108,9 +110,10 @@ final class SnapshotMaker {
 
     private NodeSnapshot.ServerStatus server(Situation s) {
         Optional<NodeSnapshot.Answer> answer = s.server().answer().flatMap(a -> answer(s, a));
-        String state = Published.state(s);
-        String shown = state.equals("running") && answer.isEmpty() ? "unknown" : state;
-        String role = Published.role(s);
+        ServerState state = Published.state(s);
+        ServerState shown =
+                state.is(ServerState.RUNNING) && answer.isEmpty() ? ServerState.UNKNOWN : state;
+        ServerRole role = Published.role(s);
         return new NodeSnapshot.ServerStatus(
                 shown,
                 role,

@@ -1,6 +1,8 @@
 package io.kumki.agent.peers;
 
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.json.JsonTrees;
 import io.kumki.ha.model.PeerAnswer;
@@ -48,14 +50,13 @@ final class PeerDocument {
     }
 
     private static PeerAnswer read(JsonObject document) {
-        String state = document.getString("state", "");
-        String role = document.getString("role", "");
+        ServerState state = new ServerState(document.getString("state", ""));
+        ServerRole role = new ServerRole(document.getString("role", ""));
         JsonObject wal = document.getJsonObject("wal", document.getJsonObject("xlog"));
         if (wal == null) {
             return new PeerAnswer.NoPosition(state, role);
         }
-        boolean primary =
-                role.equals("primary") || role.equals("master") || wal.getLong("location", 0L) != 0;
+        boolean primary = role.is(ServerRole.PRIMARY) || wal.getLong("location", 0L) != 0;
         Long received = wal.getLong("received_location");
         Long replayed = wal.getLong("replayed_location");
         if (!primary && received == null && replayed == null) {

@@ -13,6 +13,7 @@ import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.common.background.Background;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Divergence;
@@ -336,6 +337,11 @@ public final class LocalPostgres implements PostgresServer {
         return run(() -> operations.configuration().apply(config));
     }
 
+    /** Says why, if the server didn't start with the present configuration. */
+    public Optional<String> failedStart() {
+        return operations.failedStart();
+    }
+
     @Override
     public List<String> parameterProblems() {
         return operations.parameterProblems();
@@ -377,7 +383,7 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     @Override
-    public void callback(String name, String role) {
+    public void callback(String name, ServerRole role) {
         operations.callbacks().call(name, role);
     }
 

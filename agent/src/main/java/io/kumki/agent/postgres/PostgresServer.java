@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Divergence;
@@ -268,7 +269,7 @@ public interface PostgresServer {
     Future<OperationResult> recoverBackup(Cancellation cancellation);
 
     /** Calls the configured callback ({@code on_start}, …) in the background. */
-    void callback(String name, String role);
+    void callback(String name, ServerRole role);
 
     /** A leader is about to be stopped for good: {@code on_stop} gets the role demoted. */
     void stepsDown();

@@ -236,6 +236,10 @@ final class ServerOperations {
         return callbacks;
     }
 
+    Optional<String> failedStart() {
+        return installation.failedStart();
+    }
+
     List<String> parameterProblems() {
         return installation.parameterProblems();
     }
@@ -483,7 +487,7 @@ final class ServerOperations {
         return new OperationResult.Done("told by reload");
     }
 
-    boolean follows(StandbyTarget target) {
+    boolean follows(StandbyTarget target) throws IOException {
         return following.follows(target, observer.lastReading());
     }
 

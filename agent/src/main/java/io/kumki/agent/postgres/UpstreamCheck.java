@@ -37,7 +37,7 @@ final class UpstreamCheck {
         this.files = files;
     }
 
-    RecoverySettings settings(StandbyTarget target) {
+    RecoverySettings settings(StandbyTarget target) throws IOException {
         SortedMap<String, String> before = files.recoverySettings();
         return RecoverySettings.of(
                 named(target, before), installation.config(), installation.major(), before);
@@ -70,7 +70,7 @@ final class UpstreamCheck {
     /**
      * @param reading the last observation of the running server
      */
-    boolean follows(StandbyTarget target, Optional<Reading> reading) {
+    boolean follows(StandbyTarget target, Optional<Reading> reading) throws IOException {
         if (!DataDirectories.standbySignal(installation.dataDir())) {
             return false;
         }
@@ -89,7 +89,7 @@ final class UpstreamCheck {
     }
 
     /** Whether a restart is needed, because a reload can't bring it into force. */
-    boolean needsRestart(RecoverySettings wanted, Optional<Reading> reading) {
+    boolean needsRestart(RecoverySettings wanted, Optional<Reading> reading) throws IOException {
         int major = installation.major();
         if (!DataDirectories.standbySignal(installation.dataDir())) {
             return true;

@@ -49,8 +49,7 @@ class LeaseKeeperTest {
     @Test
     void aFullEtcdDoesNotKeepANewAgentFromItsOwnKey() {
         WriteOutcome full =
-                new WriteOutcome.Rejected(
-                        WriteOutcome.Rejected.BY_ETCD + "e1 refused: database space exceeded");
+                new WriteOutcome.Rejected("etcd at e1 refused: database space exceeded", true);
         store(7, 20, false, full);
         assertThat(lease.takeOver(HELD).result()).isEqualTo(LeaseKeeper.Renewal.RENEWED);
 

@@ -7,6 +7,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import java.time.Duration;
 import java.util.List;
@@ -146,7 +148,7 @@ class NameWatchTest {
                 new Member(
                         ME,
                         Member.Addresses.NONE,
-                        Member.Status.of("running", "primary", ""),
+                        Member.Status.of(ServerState.RUNNING, ServerRole.PRIMARY, ""),
                         Member.WalProgress.UNKNOWN,
                         Tags.NONE,
                         memberLease));

@@ -10,6 +10,8 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.json.MemberJson;
@@ -124,8 +126,8 @@ class RestartScheduleTest {
     private static ClusterView viewWith(ScheduledRestart restart) {
         Member.Status status =
                 new Member.Status(
-                        "running",
-                        "replica",
+                        ServerState.RUNNING,
+                        ServerRole.REPLICA,
                         "4.1.4",
                         false,
                         false,

@@ -75,10 +75,10 @@ class SnapshotMakerTest {
     void aRunningServerThatDoesNotAnswerIsUnknown() {
         LocalServer mute = server(LocalServer.Postmaster.RUNNING, Optional.empty());
         NodeSnapshot node = snapshotOf(LED, mute, Optional.empty());
-        assertThat(node.server().state()).isEqualTo("unknown");
+        assertThat(node.server().state()).hasToString("unknown");
         assertThat(node.server().answer()).isEmpty();
         assertThat(snapshotOf(LED, stopped(), Optional.empty()).server().state())
-                .isEqualTo("stopped");
+                .hasToString("stopped");
     }
 
     @Test

@@ -80,7 +80,7 @@ class OutsideTextsFuzzTest {
                 argumentSet(
                         "postgresql.auto.conf",
                         "# comment\nprimary_conninfo = 'host=''a'' port=1' # why\nwork_mem 4MB\nx = 'it''s \\'\n",
-                        consumer(text -> GeneratedConf.read(file(text)))),
+                        consumer(text -> GeneratedConf.readIfPossible(file(text)))),
                 argumentSet(
                         "pg_hba.conf",
                         "host all,\"a b\" all 10.0.0.0/8 md5\nlocal replication \\\nall peer # x\nhost all all ::/0 reject\n",

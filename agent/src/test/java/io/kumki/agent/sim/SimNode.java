@@ -329,7 +329,7 @@ final class SimNode {
                             clock,
                             store,
                             store::putProcedure,
-                            () -> Future.succeededFuture(List.of())));
+                            () -> Future.succeededFuture(Optional.empty())));
         }
         if (parts.scenario().upgrades()) {
             loop.takePartIn(

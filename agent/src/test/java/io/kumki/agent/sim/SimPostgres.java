@@ -10,6 +10,7 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.agent.sim.SimServer.Phase;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.model.CleanShutdown;
 import io.kumki.ha.model.ClonePurpose;
@@ -686,9 +687,9 @@ final class SimPostgres implements PostgresServer {
     }
 
     @Override
-    public void callback(String name, String role) {
+    public void callback(String name, ServerRole role) {
         world.trace(() -> node.name() + " callback " + name + " " + role);
-        node.told(role);
+        node.told(role.text());
     }
 
     @Override
@@ -701,7 +702,7 @@ final class SimPostgres implements PostgresServer {
 
     @Override
     public void demoted() {
-        callback("on_role_change", "demoted");
+        callback("on_role_change", ServerRole.DEMOTED);
     }
 
     @Override

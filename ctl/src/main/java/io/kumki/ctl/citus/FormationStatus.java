@@ -5,13 +5,13 @@ import io.kumki.ctl.citus.Coordinator.Node;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.members.ServerAddress;
-import io.kumki.ctl.members.ShownRole;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.sql.Login;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ShownRole;
 import io.kumki.health.Parallel;
 import io.kumki.health.Report;
 import java.sql.Connection;
@@ -137,8 +137,8 @@ public final class FormationStatus {
                             ServerAddress.of(member)
                                     .map(at -> at.host() + ":" + at.port())
                                     .orElse(""),
-                            ShownRole.of(member, view).text(),
-                            report.streams(reports) ? "streaming" : report.state(),
+                            ShownRole.of(member, view, Groups.settings(view)).text(),
+                            report.streams(reports) ? "streaming" : report.state().text(),
                             node.map(FormationStatus::role)
                                     .orElse(nodes.isPresent() ? "missing" : UNKNOWN),
                             node.map(FormationStatus::shards).orElse(""),

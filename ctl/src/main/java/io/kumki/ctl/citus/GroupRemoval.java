@@ -72,7 +72,7 @@ public record GroupRemoval(Formation formation, int group) {
         try (ClusterAccess keys =
                 formation.session().open(formation.cluster().name(), OptionalInt.of(group))) {
             if (keys.write(keys.store().deleteCluster())
-                    instanceof WriteOutcome.Rejected(String reason)) {
+                    instanceof WriteOutcome.Rejected(String reason, _)) {
                 throw new CtlException(
                         "etcd refused to delete the keys of group " + group + ": " + reason);
             }

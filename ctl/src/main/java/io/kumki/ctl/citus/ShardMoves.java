@@ -161,8 +161,7 @@ public record ShardMoves(Formation formation, int group, TransferMode mode) {
                             + " has no members. Start an agent with citus.group: "
                             + number);
         }
-        Optional<Member> leader =
-                view.leaderMember().filter(member -> member.status().state().equals("running"));
+        Optional<Member> leader = view.leaderMember().filter(member -> member.status().running());
         if (leader.isEmpty()) {
             return Optional.of(
                     "group "

@@ -34,7 +34,7 @@ public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, C
                     ended.newLeader()
                             .filter(name -> !name.isBlank() && !name.contains("/"))
                             .map(MemberName::new);
-            if (!skipped(ended) && to.isPresent() && recordOf(ended).isEmpty()) {
+            if (!ended.skipped() && to.isPresent() && recordOf(ended).isEmpty()) {
                 all.add(
                         new LeaderChanges.Entry(
                                 time(ended),
@@ -54,7 +54,7 @@ public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, C
     /** The change of leader that ended a timeline. */
     public Optional<LeaderChanges.Entry> recordOf(TimelineHistory.Entry ended) {
         return recorded.entries().reversed().stream()
-                .filter(change -> !skipped(ended) && change.timeline() == started(ended))
+                .filter(change -> !ended.skipped() && change.timeline() == started(ended))
                 .filter(change -> ended.newLeader().map(change.to().value()::equals).orElse(true))
                 .filter(change ->
                         time(ended).equals(UNKNOWN)
@@ -91,14 +91,9 @@ public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, C
 
     private int started(TimelineHistory.Entry ended) {
         return timelines.entries().stream()
-                .filter(later -> later.timeline() > ended.timeline() && !skipped(later))
+                .filter(later -> later.timeline() > ended.timeline() && !later.skipped())
                 .map(TimelineHistory.Entry::timeline)
                 .findFirst()
                 .orElse(timelines.clusterTimeline());
-    }
-
-    /** The history has an entry with this mark for each number that a promotion left out. */
-    private static boolean skipped(TimelineHistory.Entry entry) {
-        return entry.reason().startsWith("skipped");
     }
 }

@@ -30,6 +30,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Waits until an installed machine does its work, and says how far it is. */
 public final class Arrival {
@@ -100,20 +101,25 @@ public final class Arrival {
             print(waitingFor(missing));
             return;
         }
+        AtomicBoolean starting = new AtomicBoolean();
         Optional<String> obstacle =
                 Waiting.until(
                         session,
                         Collections.min(List.of(limit, RELOAD_LIMIT)),
-                        () -> services.starting().or(this::oldCertificate));
-        print(renewalResult(obstacle, limit));
+                        () -> {
+                            Optional<String> service = services.starting();
+                            starting.set(service.isPresent());
+                            return service.or(this::oldCertificate);
+                        });
+        print(renewalResult(obstacle, limit.isZero() || starting.get()));
     }
 
     /** A service that is starting isn't a failure: after expiry, it needs a second machine. */
-    static String renewalResult(Optional<String> obstacle, Duration limit) {
+    static String renewalResult(Optional<String> obstacle, boolean tooEarly) {
         if (obstacle.isEmpty()) {
             return "The agent uses them.";
         }
-        if (!limit.isZero() && !obstacle.get().endsWith(ServiceWatch.STARTING)) {
+        if (!tooEarly) {
             throw new CtlException(
                     "the certificates are installed, but "
                             + obstacle.get()

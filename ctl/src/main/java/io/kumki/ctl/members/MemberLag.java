@@ -19,11 +19,11 @@ record MemberLag(String receiveLsn, Object receiveLag, String replayLsn, Object 
      * @param state as shown; if an agent publishes only one position, the state decides which one
      *     it is
      */
-    static MemberLag of(Member member, String state, ClusterStatus status) {
+    static MemberLag of(Member member, ClusterStatus status) {
         Optional<Lsn> received = member.wal().received();
         Optional<Lsn> replayed = member.wal().replayed();
         if (received.isEmpty() && replayed.isEmpty()) {
-            if (state.equals("streaming")) {
+            if (member.streams()) {
                 received = member.wal().location();
             } else {
                 replayed = member.wal().location();

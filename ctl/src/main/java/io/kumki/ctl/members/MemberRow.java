@@ -1,8 +1,10 @@
 package io.kumki.ctl.members;
 
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ShownRole;
 import io.kumki.dcs.cluster.Site;
 import java.util.Comparator;
 import java.util.Optional;
@@ -22,13 +24,10 @@ record MemberRow(
                     .thenComparing(MemberRow::site);
 
     static MemberRow of(int group, Member member, ClusterView view) {
-        ShownRole role = ShownRole.of(member, view);
-        String state = member.status().state();
-        if (role != ShownRole.LEADER) {
-            state = member.wal().replicationState().orElse(state);
-        }
+        ShownRole role = ShownRole.of(member, view, Groups.settings(view));
+        String state = role.stateOf(member);
         boolean owner = view.leadership().heldBy(member.name());
-        MemberLag lag = owner ? MemberLag.NONE : MemberLag.of(member, state, view.status());
+        MemberLag lag = owner ? MemberLag.NONE : MemberLag.of(member, view.status());
         return new MemberRow(group, member, ServerAddress.of(member), role, state, lag);
     }
 

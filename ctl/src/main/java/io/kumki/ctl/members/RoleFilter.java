@@ -4,6 +4,7 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -42,13 +43,10 @@ public enum RoleFilter {
         return switch (this) {
             case leader -> owner(view).toList();
             case primary ->
-                    owner(view).filter(m -> !m.status().role().equals("standby_leader")).toList();
-            case standbyLeader ->
                     owner(view)
-                            .filter(m ->
-                                    !m.status().role().equals("primary")
-                                            && !m.status().role().equals("master"))
+                            .filter(m -> !m.status().role().is(ServerRole.STANDBY_LEADER))
                             .toList();
+            case standbyLeader -> owner(view).filter(m -> !m.status().primary()).toList();
             case replica, standby -> others(view).toList();
             case any -> List.copyOf(view.members().values());
         };

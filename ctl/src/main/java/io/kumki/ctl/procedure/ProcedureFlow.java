@@ -115,7 +115,7 @@ public record ProcedureFlow(Session session) {
     public static <T> T update(Supplier<T> change, Function<T, WriteOutcome> write) {
         for (int tries = 1; ; tries++) {
             T next = allowed(change);
-            if (!(write.apply(next) instanceof WriteOutcome.Rejected(String reason))) {
+            if (!(write.apply(next) instanceof WriteOutcome.Rejected(String reason, _))) {
                 return next;
             }
             if (tries == WRITE_TRIES) {

@@ -11,6 +11,8 @@ import io.kumki.ctl.command.inspect.VersionCommand;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.io.IOException;
 import java.util.List;
@@ -43,8 +45,8 @@ class ClusterCommandsTest {
 
     private static Member.Status paused(boolean pause) {
         return new Member.Status(
-                "running",
-                "replica",
+                ServerState.RUNNING,
+                ServerRole.REPLICA,
                 "4.1.4",
                 false,
                 false,

@@ -12,6 +12,8 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
@@ -46,7 +48,14 @@ class MemberCommandsTest {
 
     private static Member.Status waiting(boolean pending, Optional<ScheduledRestart> restart) {
         return new Member.Status(
-                "running", "replica", "4.1.4", false, pending, new TreeMap<>(), restart, false);
+                ServerState.RUNNING,
+                ServerRole.REPLICA,
+                "4.1.4",
+                false,
+                pending,
+                new TreeMap<>(),
+                restart,
+                false);
     }
 
     private static Optional<ScheduledRestart> atNewYear() {

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.install.machine.InstalledFiles;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -15,13 +14,12 @@ class ArrivalTest {
 
     @Test
     void aRenewalFailsUnlessAServiceIsStillStarting() {
-        Duration limit = Duration.ofSeconds(30);
 
-        assertThat(Arrival.renewalResult(Optional.of("the service etcd is starting"), limit))
+        assertThat(Arrival.renewalResult(Optional.of("the service etcd is starting"), true))
                 .startsWith("Not in use yet");
         assertThatThrownBy(() ->
                         Arrival.renewalResult(
-                                Optional.of("the agent shows another certificate"), limit))
+                                Optional.of("the agent shows another certificate"), false))
                 .hasMessageContaining("another certificate");
     }
 

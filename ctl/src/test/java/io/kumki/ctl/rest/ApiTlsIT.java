@@ -12,6 +12,8 @@ import io.kumki.ctl.config.CtlConfig.RestAccess;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -133,7 +135,7 @@ class ApiTlsIT {
                                                 + server.getAddress().getPort()
                                                 + "/patroni"),
                                 Optional.empty()),
-                        Member.Status.of("running", "primary", "4.1.4"),
+                        Member.Status.of(ServerState.RUNNING, ServerRole.PRIMARY, "4.1.4"),
                         Member.WalProgress.UNKNOWN,
                         Tags.NONE,
                         0);

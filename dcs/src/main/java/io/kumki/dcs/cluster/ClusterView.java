@@ -156,8 +156,7 @@ public record ClusterView(
     public boolean hasRunningPrimary() {
         return leaderMember()
                 .map(Member::status)
-                .filter(status ->
-                        status.role().equals("primary") && status.state().equals("running"))
+                .filter(status -> status.primary() && status.running())
                 .isPresent();
     }
 

@@ -61,10 +61,6 @@ public record Member(
     }
 
     /**
-     * @param state one of Patroni's state texts, such as {@code running}; empty if unknown
-     * @param role {@code primary}, {@code standby_leader}, {@code replica}, {@code promoted},
-     *     {@code demoted}, {@code uninitialized}; empty if unknown ({@code master} is read as
-     *     {@code primary})
      * @param version the agent's version, dotted integers; empty if unknown
      * @param checkpointAfterPromoteDue whether this leader has yet to complete a checkpoint on its
      *     timeline, so pg_rewind can't use it
@@ -76,8 +72,8 @@ public record Member(
      *     its key alone. Release 0.4 isn't
      */
     public record Status(
-            String state,
-            String role,
+            ServerState state,
+            ServerRole role,
             String version,
             boolean checkpointAfterPromoteDue,
             boolean restartPending,
@@ -87,10 +83,12 @@ public record Member(
             boolean fastFailover,
             boolean fastFailoverAlone) {
 
-        /** Of a member that takes no part in fast failovers. */
+        public static final Status NONE = of(ServerState.NONE, ServerRole.NONE, "");
+
+        /** The status of a member that takes no part in fast failovers. */
         public Status(
-                String state,
-                String role,
+                ServerState state,
+                ServerRole role,
                 String version,
                 boolean checkpointAfterPromoteDue,
                 boolean restartPending,
@@ -114,7 +112,16 @@ public record Member(
             pendingRestart = Collections.unmodifiableSortedMap(new TreeMap<>(pendingRestart));
         }
 
-        public static Status of(String state, String role, String version) {
+        public boolean running() {
+            return state.is(ServerState.RUNNING);
+        }
+
+        /** The role alone: the server may have stopped. */
+        public boolean primary() {
+            return role.is(ServerRole.PRIMARY);
+        }
+
+        public static Status of(ServerState state, ServerRole role, String version) {
             return new Status(
                     state, role, version, false, false, new TreeMap<>(), Optional.empty(), false);
         }
@@ -124,19 +131,23 @@ public record Member(
      * @param location primary: flushed position; standby: the larger of received and replayed
      * @param received standby only
      * @param replayed standby only
-     * @param replicationState standby only: {@code streaming} or {@code in archive recovery}
+     * @param replicationState standby only
      * @param timeline 0 if unknown
      */
     public record WalProgress(
             Optional<Lsn> location,
             Optional<Lsn> received,
             Optional<Lsn> replayed,
-            Optional<String> replicationState,
+            Optional<ReplicationState> replicationState,
             int timeline) {
 
         public static final WalProgress UNKNOWN =
                 new WalProgress(
                         Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 0);
+    }
+
+    public boolean streams() {
+        return wal.replicationState().equals(Optional.of(ReplicationState.STREAMING));
     }
 
     /** Returns a copy with this WAL position. */
@@ -162,7 +173,7 @@ public record Member(
         return new Member(
                 name,
                 new Addresses(Optional.empty(), Optional.of(apiUrl), Optional.empty()),
-                Status.of("", "", ""),
+                Status.NONE,
                 WalProgress.UNKNOWN,
                 Tags.NONE,
                 0);
@@ -170,7 +181,6 @@ public record Member(
 
     /** A member known by name only: it holds a key but published nothing (readable). */
     public static Member nameOnly(MemberName name) {
-        return new Member(
-                name, Addresses.NONE, Status.of("", "", ""), WalProgress.UNKNOWN, Tags.NONE, 0);
+        return new Member(name, Addresses.NONE, Status.NONE, WalProgress.UNKNOWN, Tags.NONE, 0);
     }
 }

@@ -61,6 +61,6 @@ record RestoreProgress(ClusterView view) {
         return member.wal().timeline() >= current.timeline()
                 && (view.leadership().heldBy(member.name())
                         || member.tags().nostream()
-                        || member.wal().replicationState().equals(Optional.of("streaming")));
+                        || member.streams());
     }
 }

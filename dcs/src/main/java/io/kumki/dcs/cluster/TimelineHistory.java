@@ -17,6 +17,12 @@ public record TimelineHistory(boolean known, List<Entry> entries) {
     /** Ends the reason of a timeline that {@code bootstrap.from_backup} has left. */
     public static final String FROM_BACKUP = " (from the backup repository)";
 
+    /**
+     * Begins the reason of a timeline that no member has written. Both are stored in etcd, so they
+     * must stay.
+     */
+    public static final String SKIPPED = "skipped";
+
     public TimelineHistory {
         entries = List.copyOf(entries);
     }
@@ -34,6 +40,10 @@ public record TimelineHistory(boolean known, List<Entry> entries) {
             String reason,
             Optional<String> time,
             Optional<String> newLeader) {
+
+        public boolean skipped() {
+            return reason.startsWith(SKIPPED);
+        }
 
         public boolean endedByRecovery() {
             return reason.endsWith(FROM_BACKUP);

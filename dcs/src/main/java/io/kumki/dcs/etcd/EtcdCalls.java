@@ -5,7 +5,6 @@ import io.etcd.jetcd.api.ResponseHeader;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -359,11 +358,7 @@ final class EtcdCalls {
                     inDoubt ? new CallFailure(CallFailure.Kind.IN_DOUBT, failure.text()) : failure;
             promise.fail(
                     new EtcdCallException(
-                            told,
-                            WriteOutcome.Rejected.BY_ETCD
-                                    + endpoint
-                                    + " refused: "
-                                    + failure.text()));
+                            told, "etcd at " + endpoint + " refused: " + failure.text()));
         }
 
         private void distrust(EtcdEndpoint endpoint) {

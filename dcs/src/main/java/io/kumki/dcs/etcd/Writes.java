@@ -50,10 +50,9 @@ final class Writes {
     private static WriteOutcome outcome(Throwable failure) {
         if (failure instanceof EtcdCallException known
                 && known.failure().kind() == CallFailure.Kind.REFUSED) {
-            return new WriteOutcome.Rejected(
-                    known.failure().leaseNotFound()
-                            ? WriteOutcome.Rejected.LEASE_NOT_FOUND
-                            : EtcdCalls.text(failure));
+            return known.failure().leaseNotFound()
+                    ? new WriteOutcome.Rejected(WriteOutcome.Rejected.LEASE_NOT_FOUND)
+                    : new WriteOutcome.Rejected(EtcdCalls.text(failure), true);
         }
         return new WriteOutcome.Unknown(EtcdCalls.text(failure));
     }

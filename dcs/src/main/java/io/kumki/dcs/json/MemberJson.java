@@ -8,6 +8,8 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.Volumes;
 import io.kumki.dcs.cluster.WaitLimit;
@@ -40,8 +42,8 @@ public final class MemberJson {
         Status status = member.status();
         member.addresses().connUrl().ifPresent(url -> fields.put("conn_url", url));
         member.addresses().apiUrl().ifPresent(url -> fields.put("api_url", url));
-        fields.put("state", status.state());
-        fields.put("role", status.role());
+        fields.put("state", status.state().text());
+        fields.put("role", status.role().text());
         fields.put("version", status.version());
         member.addresses().proxyUrl().ifPresent(url -> fields.put("proxy_url", url));
         member.site().ifPresent(site -> fields.put("site", site.value()));
@@ -89,19 +91,14 @@ public final class MemberJson {
                     new Member(
                             name,
                             legacyAddresses(text),
-                            Status.of("", "", ""),
+                            Status.NONE,
                             WalProgress.UNKNOWN,
                             Tags.NONE,
                             leaseId));
         }
         Member nameOnly =
                 new Member(
-                        name,
-                        Addresses.NONE,
-                        Status.of("", "", ""),
-                        WalProgress.UNKNOWN,
-                        Tags.NONE,
-                        leaseId);
+                        name, Addresses.NONE, Status.NONE, WalProgress.UNKNOWN, Tags.NONE, leaseId);
         try {
             if (!(JsonText.parse(text) instanceof Map<?, ?> object)) {
                 return Parsed.poor(nameOnly, "not a JSON object: " + JsonFields.quoted(text));
@@ -134,10 +131,10 @@ public final class MemberJson {
     }
 
     private static Status status(JsonFields fields) {
-        String role = fields.text("role").orElse("");
+
         return new Status(
-                fields.text("state").orElse(""),
-                role.equals("master") ? "primary" : role,
+                new ServerState(fields.text("state").orElse("")),
+                new ServerRole(fields.text("role").orElse("")),
                 fields.text("version").orElse(""),
                 fields.bool("checkpoint_after_promote").filter(done -> !done).isPresent(),
                 fields.isTrue("pending_restart"),
@@ -158,7 +155,7 @@ public final class MemberJson {
                 fields.lsn("xlog_location"),
                 fields.lsn("receive_lsn"),
                 fields.lsn("replay_lsn"),
-                fields.text("replication_state"),
+                fields.text("replication_state").map(ReplicationState::new),
                 sane ? (int) timeline.orElse(0) : 0);
     }
 
@@ -285,7 +282,7 @@ public final class MemberJson {
         wal.received()
                 .filter(lsn -> !lsn.isZero())
                 .ifPresent(lsn -> fields.put("receive_lsn", lsn.bytes()));
-        wal.replicationState().ifPresent(state -> fields.put("replication_state", state));
+        wal.replicationState().ifPresent(state -> fields.put("replication_state", state.text()));
         if (wal.timeline() != 0) {
             fields.put("timeline", wal.timeline());
         }

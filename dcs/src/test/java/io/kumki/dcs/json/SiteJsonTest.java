@@ -58,7 +58,7 @@ class SiteJsonTest {
         Parsed<Member> member =
                 MemberJson.read(NAME, "{\"state\":\"running\",\"site\":" + value + "}", 1);
 
-        assertThat(member.value().status().state()).isEqualTo("running");
+        assertThat(member.value().status().state()).hasToString("running");
         assertThat(member.value().site()).isEmpty();
         assertThat(member.problems()).singleElement().asString().startsWith("site is not");
         assertThat(StatusJson.read("{\"current_site\":" + value + "}").problems()).hasSize(1);

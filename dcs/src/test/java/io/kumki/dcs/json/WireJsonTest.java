@@ -13,6 +13,8 @@ import io.kumki.dcs.cluster.Member.WalProgress;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -57,8 +59,8 @@ class WireJsonTest {
                                 Optional.of("http://10.0.0.1:8008/patroni"),
                                 Optional.of("postgres://10.0.0.9:6432/postgres")),
                         new Status(
-                                "running",
-                                "primary",
+                                ServerState.RUNNING,
+                                ServerRole.PRIMARY,
                                 "4.1.4",
                                 true,
                                 true,
@@ -116,7 +118,7 @@ class WireJsonTest {
     @Test
     void a_member_s_historic_forms_are_read() {
         assertThat(MemberJson.read(A, "{\"role\":\"master\"}", 0).value().status().role())
-                .isEqualTo("primary");
+                .hasToString("primary");
         Addresses addresses =
                 MemberJson.read(
                                 A,
@@ -146,7 +148,7 @@ class WireJsonTest {
                                 + "\"pause\":\"yes\",\"api_url\":{}}",
                         0);
 
-        assertThat(parsed.value().status().state()).isEqualTo("running");
+        assertThat(parsed.value().status().state()).hasToString("running");
         assertThat(parsed.value().wal()).isEqualTo(WalProgress.UNKNOWN);
         assertThat(parsed.problems())
                 .hasSize(5)

@@ -6,6 +6,8 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Ranking;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.SyncKey;
@@ -44,7 +46,7 @@ public final class Candidates {
     public static Optional<String> refusalByHand(PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Unreachable(String why) -> Optional.of("not reachable: " + why);
-            case PeerAnswer.NoPosition(String state, String _) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole _) ->
                     Optional.of("its server is \"" + state + "\"");
             case PeerAnswer.Reached reached -> barred(reached);
         };

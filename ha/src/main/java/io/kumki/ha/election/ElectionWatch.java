@@ -61,7 +61,7 @@ public final class ElectionWatch {
                 && !held.holder().equals(s.me())
                 && s.cluster()
                         .leaderMember()
-                        .filter(leader -> leader.status().role().equals("primary"))
+                        .filter(leader -> leader.status().primary())
                         .isPresent();
     }
 

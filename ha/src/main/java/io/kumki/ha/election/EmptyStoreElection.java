@@ -1,6 +1,7 @@
 package io.kumki.ha.election;
 
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.Requests;
@@ -85,7 +86,7 @@ final class EmptyStoreElection {
         for (Member member : asked) {
             boolean reported =
                     OtherMembers.answers(s).get(member.name()) instanceof PeerAnswer.Reached;
-            if (!reported && !member.status().role().equals("uninitialized")) {
+            if (!reported && !member.status().role().is(ServerRole.UNINITIALIZED)) {
                 missing.add(SlotNames.of(member.name()));
             }
         }

@@ -3,6 +3,8 @@ package io.kumki.ha.election;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.history.EarlierCopy;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.Requests;
@@ -135,11 +137,11 @@ public final class FinalVotes {
         return switch (s.cluster().sync().leader().map(answers::get).orElse(null)) {
             case PeerAnswer.Reached former -> !former.primary();
             // a leader that is stopping gives up the key only after its last WAL record
-            case PeerAnswer.NoPosition(String state, String role) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
                     staysDown(s)
                             && !mayHaveMissedFreeing(s, role)
-                            && (state.equals("stopped")
-                                    || state.equals("stopping")
+                            && (state.is(ServerState.STOPPED)
+                                    || state.is(ServerState.STOPPING)
                                             && Requests.askedToStepDown(s).isPresent());
             case PeerAnswer.Unreachable _ -> false;
             case null -> false;
@@ -164,9 +166,9 @@ public final class FinalVotes {
      * A leader whose key was freed still has its lease, and restarts its primary until it learns
      * that. No key is freed during a switchover.
      */
-    private static boolean mayHaveMissedFreeing(Situation s, String role) {
+    private static boolean mayHaveMissedFreeing(Situation s, ServerRole role) {
         return FastFailover.keyMayBeFreed(s.cluster(), s.settings())
                 && !s.paused()
-                && (Requests.askedToStepDown(s).isEmpty() || role.equals("primary"));
+                && (Requests.askedToStepDown(s).isEmpty() || role.is(ServerRole.PRIMARY));
     }
 }

@@ -2,6 +2,7 @@ package io.kumki.ha.election;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.keys.RollbackMark;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Durations;
@@ -52,7 +53,9 @@ public final class LongVacancy {
     }
 
     private static boolean leads(Member leader) {
-        return !List.of("replica", "uninitialized", "demoted").contains(leader.status().role());
+        return !leader.status()
+                .role()
+                .is(ServerRole.REPLICA, ServerRole.UNINITIALIZED, ServerRole.DEMOTED);
     }
 
     /** The same decision, or one that says what an operator must do. */

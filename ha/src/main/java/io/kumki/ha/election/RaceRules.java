@@ -16,6 +16,8 @@ import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Ranking;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.history.CleanRelease;
 import io.kumki.ha.keys.EtcdRollback;
@@ -203,8 +205,9 @@ final class RaceRules {
     private static boolean hasSteppedDown(Situation s, Optional<MemberName> asked) {
         return switch (asked.map(name -> answers(s).get(name)).orElse(null)) {
             case PeerAnswer.Reached answer -> !answer.primary();
-            case PeerAnswer.NoPosition(String state, String role) ->
-                    role.equals("replica") || state.equals("stopping") || state.equals("stopped");
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
+                    role.is(ServerRole.REPLICA)
+                            || state.is(ServerState.STOPPING, ServerState.STOPPED);
             case PeerAnswer.Unreachable _ -> false;
             case null -> false;
         };

@@ -2,6 +2,8 @@ package io.kumki.ha.election;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.keys.EtcdRollback;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.Requests;
@@ -107,7 +109,7 @@ final class RollbackElection {
     private static Optional<String> mayLead(PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Unreachable(String why) -> Optional.of("not reachable: " + why);
-            case PeerAnswer.NoPosition(String state, String _) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole _) ->
                     Optional.of("its server is \"" + state + "\"");
             case PeerAnswer.Reached reached ->
                     reached.primary() ? Optional.of("it is a primary") : Optional.empty();

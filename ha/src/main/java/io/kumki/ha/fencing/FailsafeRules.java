@@ -1,6 +1,8 @@
 package io.kumki.ha.fencing;
 
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Durations;
@@ -185,9 +187,9 @@ public final class FailsafeRules {
     private static boolean isNoPrimary(@Nullable PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Reached reached -> !reached.primary();
-            case PeerAnswer.NoPosition(String state, String role) ->
-                    role.equals("uninitialized")
-                            && (state.equals("stopped") || state.equals("creating replica"));
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
+                    role.is(ServerRole.UNINITIALIZED)
+                            && (state.is(ServerState.STOPPED, ServerState.CREATING_REPLICA));
             case PeerAnswer.Unreachable _ -> false;
             case null -> false;
         };

@@ -3,6 +3,8 @@ package io.kumki.ha.fencing;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.keys.EtcdRollback;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.Requests;
@@ -111,8 +113,8 @@ public final class LeaseGapRules {
     private static Optional<String> mayLead(PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Unreachable(String why) -> Optional.of("not reachable: " + why);
-            case PeerAnswer.NoPosition(String state, String role) ->
-                    List.of("replica", "uninitialized").contains(role)
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
+                    role.is(ServerRole.REPLICA, ServerRole.UNINITIALIZED)
                             ? Optional.empty()
                             : Optional.of("its server isn't a standby, and is \"" + state + "\"");
             case PeerAnswer.Reached _ -> Optional.empty();

@@ -57,8 +57,8 @@ public record PrimaryCensus(SortedSet<MemberName> seen, SortedSet<MemberName> pr
     private static SortedSet<MemberName> publishedPrimaries(Situation s) {
         SortedSet<MemberName> names = new TreeSet<>();
         for (Member member : s.cluster().members().values()) {
-            boolean runs = member.status().state().equals("running");
-            if (runs && member.status().role().equals("primary") && !member.name().equals(s.me())) {
+            boolean runs = member.status().running();
+            if (runs && member.status().primary() && !member.name().equals(s.me())) {
                 names.add(member.name());
             }
         }

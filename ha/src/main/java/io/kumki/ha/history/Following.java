@@ -3,6 +3,7 @@ package io.kumki.ha.history;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.UrlPlace;
@@ -14,15 +15,11 @@ import io.kumki.ha.model.Upstream;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.Optional;
-import java.util.Set;
 
 /** Which server a standby follows. */
 public final class Following {
 
     private static final int DEFAULT_PORT = 5432;
-
-    /** States of a server that feeds others now, or does so again in a moment. */
-    private static final Set<String> UP = Set.of("running", "starting", "restarting");
 
     private Following() {}
 
@@ -109,7 +106,7 @@ public final class Following {
         return tags.replicatefrom()
                 .filter(name -> !name.equals(fed))
                 .flatMap(cluster::member)
-                .filter(member -> UP.contains(member.status().state()))
+                .filter(member -> isUp(member.status().state()))
                 .filter(member ->
                         !TimelineCheck.isUnknownToLeader(cluster, member.wal().timeline()))
                 .filter(member -> !inCircle(fed, member, cluster));
@@ -195,5 +192,9 @@ public final class Following {
         } catch (URISyntaxException _) {
             return Optional.empty();
         }
+    }
+
+    private static boolean isUp(ServerState state) {
+        return state.is(ServerState.RUNNING, ServerState.STARTING, ServerState.RESTARTING);
     }
 }

@@ -15,8 +15,6 @@ public final class Histories {
     /** The maximum of consecutive skipped numbers to list. More would only fill the key. */
     private static final int LONGEST_GAP = 20;
 
-    private static final String SKIPPED = "skipped";
-
     private Histories() {}
 
     /**
@@ -25,8 +23,7 @@ public final class Histories {
      */
     static boolean skipped(TimelineHistory published, int timeline) {
         return published.entries().stream()
-                .anyMatch(entry ->
-                        entry.timeline() == timeline && entry.reason().startsWith(SKIPPED));
+                .anyMatch(entry -> entry.timeline() == timeline && entry.skipped());
     }
 
     /** Whether the newest entry names another member: a number was reused, or a member renamed. */
@@ -92,7 +89,7 @@ public final class Histories {
         return new TimelineHistory.Entry(
                 timeline,
                 after.switchLsn(),
-                SKIPPED + ": the archive has a history file of this number",
+                TimelineHistory.SKIPPED + ": the archive has a history file of this number",
                 after.time(),
                 after.newLeader());
     }

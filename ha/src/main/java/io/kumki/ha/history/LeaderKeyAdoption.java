@@ -1,9 +1,9 @@
 package io.kumki.ha.history;
 
 import io.kumki.dcs.cluster.ApplicationNames;
-import io.kumki.ha.keys.OtherMembers;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Situation;
-import java.util.List;
 
 /**
  * The leader key names this member, but this machine never had its lease. Either the previous agent
@@ -25,7 +25,7 @@ public final class LeaderKeyAdoption {
         boolean anotherStreams =
                 s.cluster().members().values().stream()
                         .filter(member -> !member.name().equals(s.me()))
-                        .anyMatch(OtherMembers::streams);
+                        .anyMatch(Member::streams);
         return feedsMember(s) || s.paused() && !anotherStreams;
     }
 
@@ -33,7 +33,7 @@ public final class LeaderKeyAdoption {
     public static boolean feedsMember(Situation s) {
         return s.server().answer().stream()
                 .flatMap(answer -> answer.info().senders().stream())
-                .filter(sender -> List.of("streaming", "catchup").contains(sender.state()))
+                .filter(LocalServer.Sender::sendsWal)
                 .anyMatch(sender -> isOther(s, sender.applicationName()));
     }
 

@@ -2,6 +2,7 @@ package io.kumki.ha.history;
 
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
@@ -77,10 +78,9 @@ public final class StandbyClusterData {
     private static boolean leaderStreams(Situation s) {
         return s.cluster()
                 .leaderMember()
-                .filter(leader -> leader.status().role().equals("standby_leader"))
-                .filter(leader -> leader.status().state().equals("running"))
-                .flatMap(leader -> leader.wal().replicationState())
-                .filter("streaming"::equals)
+                .filter(leader -> leader.status().role().is(ServerRole.STANDBY_LEADER))
+                .filter(leader -> leader.status().running())
+                .filter(Member::streams)
                 .isPresent();
     }
 
@@ -96,7 +96,7 @@ public final class StandbyClusterData {
                                 .anyMatch(slot -> !slot.equals(SlotNames.of(s.me())));
         return hasOthers
                 && others.stream()
-                        .allMatch(member -> member.status().role().equals("uninitialized"));
+                        .allMatch(member -> member.status().role().is(ServerRole.UNINITIALIZED));
     }
 
     /**

@@ -3,6 +3,8 @@ package io.kumki.ha.history;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.ClusterState;
@@ -95,8 +97,7 @@ public final class TimelineCheck {
 
     /** A leader whose server is a primary, or follows the remote of a standby cluster. */
     private static boolean tells(Member leader) {
-        return leader.status().role().equals("primary")
-                || leader.status().role().equals("standby_leader");
+        return leader.status().role().is(ServerRole.PRIMARY, ServerRole.STANDBY_LEADER);
     }
 
     /**
@@ -204,7 +205,7 @@ public final class TimelineCheck {
     public static boolean isUnknownToLeader(ClusterView cluster, int timeline) {
         int leaders =
                 cluster.leaderMember()
-                        .filter(leader -> leader.status().role().equals("primary"))
+                        .filter(leader -> leader.status().primary())
                         .map(leader -> leader.wal().timeline())
                         .orElse(0);
         return leaders > 0
@@ -262,13 +263,13 @@ public final class TimelineCheck {
     /** Why the last leader reports no timeline, if its agent lives and has a standby. */
     private static Optional<String> silentStandby(Situation s, PeerAnswer answer) {
         return switch (answer) {
-            case PeerAnswer.NoPosition(String state, String role) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
                     Optional.of("its server is \"" + state + "\"")
-                            .filter(_ -> role.equals("replica"));
+                            .filter(_ -> role.is(ServerRole.REPLICA));
             case PeerAnswer.Unreachable _ ->
                     OtherMembers.formerLeader(s)
                             .flatMap(s.cluster()::member)
-                            .filter(member -> member.status().role().equals("replica"))
+                            .filter(member -> member.status().role().is(ServerRole.REPLICA))
                             .map(_ -> "its REST API isn't reachable (check the network)");
             case PeerAnswer.Reached _ -> Optional.empty();
         };

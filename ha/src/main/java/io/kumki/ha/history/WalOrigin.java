@@ -2,6 +2,7 @@ package io.kumki.ha.history;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.model.Lineage;
@@ -55,7 +56,7 @@ public final class WalOrigin {
                 && Following.cascade(s)
                         .flatMap(Upstream::member)
                         .flatMap(s.cluster()::member)
-                        .map(OtherMembers::streams)
+                        .map(Member::streams)
                         .orElse(true);
     }
 
@@ -126,7 +127,7 @@ public final class WalOrigin {
                 && s.cluster()
                         .member(line.leader())
                         .map(leader -> leader.status().role())
-                        .filter(role -> role.equals("replica") || role.equals("standby_leader"))
+                        .filter(role -> role.is(ServerRole.REPLICA, ServerRole.STANDBY_LEADER))
                         .isEmpty();
     }
 

@@ -69,8 +69,4 @@ public final class OtherMembers {
     public static SortedMap<MemberName, PeerAnswer> answers(Situation s) {
         return s.peers().orElse(new TreeMap<>());
     }
-
-    public static boolean streams(Member member) {
-        return member.wal().replicationState().filter("streaming"::equals).isPresent();
-    }
 }

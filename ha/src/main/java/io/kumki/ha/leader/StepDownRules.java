@@ -11,6 +11,7 @@ import io.kumki.ha.keys.Requests;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LeaderMemory.StepDown;
+import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.ha.model.Situation;
@@ -158,7 +159,7 @@ final class StepDownRules {
                         .flatMap(answer -> answer.info().senders().stream())
                         .filter(sender ->
                                 ApplicationNames.same(member.name(), sender.applicationName()))
-                        .anyMatch(sender -> sender.state().equals("streaming"));
+                        .anyMatch(LocalServer.Sender::streams);
     }
 
     /** A request whose time passed unnoticed, or isn't readable, is removed. */

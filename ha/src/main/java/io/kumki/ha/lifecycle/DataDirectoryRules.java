@@ -1,6 +1,7 @@
 package io.kumki.ha.lifecycle;
 
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.election.LongVacancy;
 import io.kumki.ha.history.WalOrigin;
 import io.kumki.ha.keys.OtherMembers;
@@ -215,8 +216,8 @@ public final class DataDirectoryRules {
                                 .map(Member::status)
                                 .anyMatch(status ->
                                         lost
-                                                ? !status.role().equals("uninitialized")
-                                                : status.role().equals("replica"));
+                                                ? !status.role().is(ServerRole.UNINITIALIZED)
+                                                : status.role().is(ServerRole.REPLICA));
     }
 
     private static Decision clone(Situation s, String found) {
@@ -232,7 +233,7 @@ public final class DataDirectoryRules {
                 s.cluster()
                         .leaderMember()
                         .filter(leader -> leads(s, leader.status().role()))
-                        .filter(leader -> leader.status().state().equals("running"))
+                        .filter(leader -> leader.status().running())
                         .isPresent();
         if (!ready) {
             return Decision.of(
@@ -250,8 +251,9 @@ public final class DataDirectoryRules {
                                 source, CloneSources.follows(s), false, ClonePurpose.FILL)));
     }
 
-    private static boolean leads(Situation s, String role) {
-        return role.equals("primary") || s.followsRemote() && role.equals("standby_leader");
+    private static boolean leads(Situation s, ServerRole role) {
+        return role.is(ServerRole.PRIMARY)
+                || s.followsRemote() && role.is(ServerRole.STANDBY_LEADER);
     }
 
     private static Decision bootstrap(Situation s) {

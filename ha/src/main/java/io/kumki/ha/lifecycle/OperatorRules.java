@@ -1,6 +1,7 @@
 package io.kumki.ha.lifecycle;
 
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.fencing.LeaseGapRules;
 import io.kumki.ha.history.Comparison;
 import io.kumki.ha.history.StaleData;
@@ -149,8 +150,8 @@ public final class OperatorRules {
 
     /** The first condition that doesn't hold. */
     private static Optional<String> unmet(Situation s, ScheduledRestart.Conditions conditions) {
-        String role = Published.role(s);
-        if (conditions.role().filter(wanted -> !wanted.equals(role)).isPresent()) {
+        ServerRole role = Published.role(s);
+        if (conditions.role().filter(wanted -> !wanted.equals(role.text())).isPresent()) {
             return Optional.of(
                     "asked for role " + conditions.role().get() + ", the role is " + role);
         }

@@ -2,14 +2,16 @@ package io.kumki.ha.lifecycle;
 
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.model.LifecycleMemory;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.Procedure;
 import io.kumki.ha.model.Situation;
-import io.kumki.ha.standby.CopyAnnouncement;
 import io.kumki.ha.sync.SyncLeaveRules;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -42,61 +44,62 @@ public final class Published {
                 : OptionalLong.empty();
     }
 
-    /** One of the contract's state texts. */
-    public static String state(Situation s) {
+    public static ServerState state(Situation s) {
         if (s.procedures().stream().anyMatch(Procedure::hidesServer)) {
-            return "stopped";
+            return ServerState.STOPPED;
         }
-        Optional<String> byOperation =
+        Optional<ServerState> byOperation =
                 s.ongoing()
                         .flatMap(ongoing ->
                                 switch (ongoing.operation()) {
                                     case Operation.Bootstrap() -> Optional.of(bootstrapping(s));
                                     case Operation.Clone _, Operation.CloneRemote _ ->
-                                            Optional.of(CopyAnnouncement.CREATING_REPLICA);
-                                    case Operation.Restart _ -> Optional.of("restarting");
+                                            Optional.of(ServerState.CREATING_REPLICA);
+                                    case Operation.Restart _ -> Optional.of(ServerState.RESTARTING);
                                     default -> Optional.empty();
                                 });
         return byOperation.orElseGet(() ->
                 s.memory().standby().announcedSinceNanos().isPresent()
-                        ? CopyAnnouncement.CREATING_REPLICA
+                        ? ServerState.CREATING_REPLICA
                         : stateOfServer(s));
     }
 
-    private static String bootstrapping(Situation s) {
+    private static ServerState bootstrapping(Situation s) {
         if (!s.self().customBootstrap()) {
-            return "initializing new cluster";
+            return ServerState.INITDB;
         }
         return s.server().postmaster() == LocalServer.Postmaster.STOPPED
-                ? "running custom bootstrap script"
-                : "starting after custom bootstrap";
+                ? ServerState.CUSTOM_BOOTSTRAP
+                : ServerState.BOOTSTRAP_STARTING;
     }
 
-    private static String stateOfServer(Situation s) {
+    private static ServerState stateOfServer(Situation s) {
         return switch (s.server().postmaster()) {
-            case RUNNING -> "running";
-            case STARTING -> "starting";
-            case ORPHANED, KILLED -> "crashed";
+            case RUNNING -> ServerState.RUNNING;
+            case STARTING -> ServerState.STARTING;
+            case ORPHANED, KILLED -> ServerState.CRASHED;
             case STOPPING ->
                     s.memory()
                                     .lifecycle()
                                     .failedWork()
                                     .equals(Optional.of(LifecycleMemory.FailedWork.STOP))
-                            ? "stop failed"
-                            : "stopping";
+                            ? ServerState.STOP_FAILED
+                            : ServerState.STOPPING;
             case STOPPED -> {
                 if (s.memory().lifecycle().bootstrap()
                         instanceof LifecycleMemory.BootstrapStage.Failed) {
-                    yield s.self().customBootstrap() ? "custom bootstrap failed" : "initdb failed";
+                    yield s.self().customBootstrap()
+                            ? ServerState.CUSTOM_BOOTSTRAP_FAILED
+                            : ServerState.INITDB_FAILED;
                 }
                 if (s.memory().rejoin().failedStarts() > 0) {
-                    yield "start failed";
+                    yield ServerState.START_FAILED;
                 }
                 if (s.memory()
                         .lifecycle()
                         .failedWork()
                         .equals(Optional.of(LifecycleMemory.FailedWork.RESTART))) {
-                    yield "restart failed";
+                    yield ServerState.RESTART_FAILED;
                 }
                 boolean clean =
                         s.server()
@@ -104,41 +107,39 @@ public final class Published {
                                 .filter(LocalServer.ControlData::isShutDownPrimary)
                                 .isPresent();
                 yield s.memory().leader().crashedSinceNanos().isPresent() && !clean
-                        ? "crashed"
-                        : "stopped";
+                        ? ServerState.CRASHED
+                        : ServerState.STOPPED;
             }
         };
     }
 
-    /**
-     * {@code primary}, {@code replica}, {@code standby_leader}, {@code promoted}, {@code demoted}
-     * or {@code uninitialized}.
-     */
-    public static String role(Situation s) {
+    public static ServerRole role(Situation s) {
         if (s.ongoing().isPresent() && s.ongoing().get().operation() instanceof Operation.Promote) {
-            return s.server().primary() ? "primary" : "replica";
+            return s.server().primary() ? ServerRole.PRIMARY : ServerRole.REPLICA;
         }
         if (s.server().answer().isPresent()) {
-            return s.server().primary() ? "primary" : standby(s);
+            return s.server().primary() ? ServerRole.PRIMARY : standby(s);
         }
         if (s.server().control().isEmpty()) {
-            return "uninitialized";
+            return ServerRole.UNINITIALIZED;
         }
         if (s.server().control().get().standbySignal()) {
             return standby(s);
         }
-        return s.iHoldKey() && s.memory().leader().stepDown().isEmpty() ? "primary" : "demoted";
+        return s.iHoldKey() && s.memory().leader().stepDown().isEmpty()
+                ? ServerRole.PRIMARY
+                : ServerRole.DEMOTED;
     }
 
     /** The role of a standby, which may be the leader of a standby cluster. */
-    private static String standby(Situation s) {
-        return s.leads() && s.followsRemote() ? "standby_leader" : "replica";
+    private static ServerRole standby(Situation s) {
+        return s.leads() && s.followsRemote() ? ServerRole.STANDBY_LEADER : ServerRole.REPLICA;
     }
 
     /** The local member entry. */
     public static Member member(Situation s, Optional<ScheduledRestart> scheduledRestart) {
-        String role = role(s);
-        boolean leads = s.iHoldKey() && role.equals("primary");
+        ServerRole role = role(s);
+        boolean leads = s.iHoldKey() && role.is(ServerRole.PRIMARY);
         boolean checkpointDue =
                 leads
                         && s.timeline() > 1
@@ -192,11 +193,13 @@ public final class Published {
     }
 
     /** {@code streaming}, else {@code in archive recovery} if there is an archive, else nothing. */
-    public static Optional<String> replicationState(LocalServer.Answer.Standby standby) {
+    public static Optional<ReplicationState> replicationState(LocalServer.Answer.Standby standby) {
         if (standby.receiver().filter(LocalServer.Receiver::streaming).isPresent()) {
-            return Optional.of("streaming");
+            return Optional.of(ReplicationState.STREAMING);
         }
-        return standby.restoreCommand() ? Optional.of("in archive recovery") : Optional.empty();
+        return standby.restoreCommand()
+                ? Optional.of(ReplicationState.FROM_ARCHIVE)
+                : Optional.empty();
     }
 
     private static Optional<Lsn> known(Lsn lsn) {

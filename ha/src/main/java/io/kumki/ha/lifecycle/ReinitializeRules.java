@@ -1,5 +1,6 @@
 package io.kumki.ha.lifecycle;
 
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.history.Following;
 import io.kumki.ha.history.WalOrigin;
 import io.kumki.ha.model.Action;
@@ -100,7 +101,7 @@ final class ReinitializeRules {
                         .filter(member -> !member.name().equals(s.me()))
                         .anyMatch(member ->
                                 CopyAnnouncement.isCopying(member)
-                                        || member.status().role().equals("uninitialized"));
+                                        || member.status().role().is(ServerRole.UNINITIALIZED));
         boolean dispensable =
                 s.server().control().isEmpty()
                         || CopyAnnouncement.isPublished(s)

@@ -403,7 +403,17 @@ public record LocalServer(
             Lsn writtenLsn,
             Lsn flushedLsn,
             Lsn replayedLsn,
-            String slotName) {}
+            String slotName) {
+
+        public boolean streams() {
+            return state.equals("streaming");
+        }
+
+        /** Also while the standby is still catching up. */
+        public boolean sendsWal() {
+            return streams() || state.equals("catchup");
+        }
+    }
 
     /**
      * A replication slot. A temporary one is listed only while PostgreSQL synchronises it.

@@ -1,6 +1,8 @@
 package io.kumki.ha.model;
 
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
@@ -33,7 +35,7 @@ public sealed interface PeerAnswer {
     @RecordBuilder
     record Reached(
             boolean primary,
-            String state,
+            ServerState state,
             Lsn position,
             int timeline,
             Tags tags,
@@ -55,7 +57,7 @@ public sealed interface PeerAnswer {
         /** On a timeline of the cluster. */
         public Reached(
                 boolean primary,
-                String state,
+                ServerState state,
                 Lsn position,
                 int timeline,
                 Tags tags,
@@ -84,7 +86,7 @@ public sealed interface PeerAnswer {
         /** Without logical slots, all of its WAL replayed, and not impaired. */
         public Reached(
                 boolean primary,
-                String state,
+                ServerState state,
                 Lsn position,
                 int timeline,
                 Tags tags,
@@ -118,7 +120,7 @@ public sealed interface PeerAnswer {
     }
 
     /** It answered, but its server gave no position: it can't take over. */
-    record NoPosition(String state, String role) implements PeerAnswer {}
+    record NoPosition(ServerState state, ServerRole role) implements PeerAnswer {}
 
     record Unreachable(String why) implements PeerAnswer {}
 }

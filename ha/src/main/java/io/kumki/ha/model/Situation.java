@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
 import java.time.Instant;
@@ -152,7 +153,7 @@ public record Situation(
     public boolean leaderAwaitsPromotion() {
         return cluster.leaderMember()
                 .map(member -> member.status().role())
-                .filter(role -> role.equals("replica") || role.equals("promoted"))
+                .filter(role -> role.is(ServerRole.REPLICA, ServerRole.PROMOTED))
                 .isPresent();
     }
 

@@ -45,7 +45,7 @@ public record SyncSilence(String server, SortedMap<String, Heard> heard) {
         SyncSetting sync = primary.info().sync();
         for (Sender sender : primary.info().senders()) {
             Lsn confirmed = sync.confirmation().by(sender);
-            if (sender.state().equals("streaming")
+            if (sender.streams()
                     && confirmed.compareTo(primary.flushedLsn()) < 0
                     && (sync.commitsWait() || sync.confirmation() != Confirmation.REPLAYED)) {
                 Heard before = same ? heard.get(key(sender)) : null;

@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.RestoreState.Generation;
 import io.kumki.dcs.cluster.RestoreState.Phase;
 import io.kumki.dcs.cluster.RestoreState.Request;
 import io.kumki.dcs.cluster.RestoreState.Stage;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Operation;
@@ -144,7 +145,9 @@ public record RestoreRules(RestoreFacts facts) implements Procedure {
                 s.cluster().members().values().stream()
                         .filter(member -> !member.name().equals(s.me()))
                         .filter(member ->
-                                List.of("running", "starting").contains(member.status().state()))
+                                member.status()
+                                        .state()
+                                        .is(ServerState.RUNNING, ServerState.STARTING))
                         .map(member -> "the server of " + member.name() + " hasn't stopped yet")
                         .findFirst()
                         .or(s.self()::unguarded);

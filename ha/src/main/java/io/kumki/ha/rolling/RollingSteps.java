@@ -202,7 +202,7 @@ public record RollingSteps(Situation s, ProcedureRun run, JobFacts<String> jobs)
                 .filter(name ->
                         s.cluster()
                                 .member(name)
-                                .filter(member -> member.status().state().equals("running"))
+                                .filter(member -> member.status().running())
                                 .isEmpty());
     }
 

@@ -2,7 +2,6 @@ package io.kumki.ha.standby;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.ha.history.Following;
-import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.Upstream;
 import java.util.List;
@@ -40,8 +39,8 @@ public final class CloneSources {
         List<Member> tagged =
                 s.cluster().members().values().stream()
                         .filter(member -> member.tags().clonefrom())
-                        .filter(member -> member.status().state().equals("running"))
-                        .filter(OtherMembers::streams)
+                        .filter(member -> member.status().running())
+                        .filter(Member::streams)
                         .filter(member -> timeline == 0 || member.wal().timeline() == timeline)
                         .filter(member -> !member.name().equals(s.me()))
                         .filter(member -> !s.cluster().leadership().heldBy(member.name()))

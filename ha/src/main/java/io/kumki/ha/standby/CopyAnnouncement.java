@@ -1,6 +1,7 @@
 package io.kumki.ha.standby;
 
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Situation;
 import java.time.Duration;
@@ -20,8 +21,6 @@ public final class CopyAnnouncement {
 
     /** If etcd doesn't show the state by then, the copy begins and keeps the old data. */
     private static final Duration LIMIT = Duration.ofSeconds(5);
-
-    public static final String CREATING_REPLICA = "creating replica";
 
     private CopyAnnouncement() {}
 
@@ -72,6 +71,6 @@ public final class CopyAnnouncement {
     }
 
     public static boolean isCopying(Member member) {
-        return member.status().state().equals(CREATING_REPLICA);
+        return member.status().state().is(ServerState.CREATING_REPLICA);
     }
 }

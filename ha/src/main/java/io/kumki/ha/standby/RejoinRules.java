@@ -491,7 +491,7 @@ public final class RejoinRules {
                 s.cluster()
                         .leaderMember()
                         .map(Member::status)
-                        .filter(status -> status.role().equals("primary"))
+                        .filter(Member.Status::primary)
                         .isPresent();
         if (leader.isPresent() && primary) {
             return Optional.empty();

@@ -2,10 +2,10 @@ package io.kumki.ha.standby;
 
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.ha.history.Comparison;
 import io.kumki.ha.history.StandbyClusterData;
 import io.kumki.ha.history.WalOrigin;
-import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Decision;
@@ -235,7 +235,7 @@ public final class Repair {
         return s.cluster().members().values().stream()
                 .filter(member -> !member.name().equals(s.me()))
                 .filter(member -> !s.cluster().leadership().heldBy(member.name()))
-                .filter(member -> member.status().state().equals("running"))
-                .anyMatch(OtherMembers::streams);
+                .filter(member -> member.status().running())
+                .anyMatch(Member::streams);
     }
 }

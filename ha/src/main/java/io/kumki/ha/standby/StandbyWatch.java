@@ -26,7 +26,7 @@ public final class StandbyWatch {
                 s.cluster().procedure().isPresent()
                         || s.cluster()
                                 .leaderMember()
-                                .filter(leader -> leader.status().state().equals("running"))
+                                .filter(leader -> leader.status().running())
                                 .isPresent();
         return needed
                 && !s.paused()

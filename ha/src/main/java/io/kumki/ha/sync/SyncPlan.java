@@ -3,6 +3,7 @@ package io.kumki.ha.sync;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.keys.EtcdRollback;
 import io.kumki.ha.model.Action;
@@ -147,8 +148,9 @@ public final class SyncPlan {
                                         .allMatch(sites -> sites.allows(member.site())))
                         .filter(member ->
                                 !s.endingAsked()
-                                        || List.of("running", "starting")
-                                                .contains(member.status().state()))
+                                        || member.status()
+                                                .state()
+                                                .is(ServerState.RUNNING, ServerState.STARTING))
                         .map(Member::tags)
                         .anyMatch(tags -> !tags.nosync() && !tags.nostream() && !tags.nofailover());
     }

@@ -81,10 +81,7 @@ public final class SyncStandbys {
      */
     private static List<Sender> doubtful(Situation s, Answer.Primary primary, MemberName name) {
         Member member = s.cluster().members().getOrDefault(name, Member.nameOnly(name));
-        List<Sender> receiving =
-                named(primary, name).stream()
-                        .filter(sender -> List.of("streaming", "catchup").contains(sender.state()))
-                        .toList();
+        List<Sender> receiving = named(primary, name).stream().filter(Sender::sendsWal).toList();
         List<Sender> others =
                 receiving.stream().filter(sender -> !comesFrom(s, member, sender)).toList();
         return receiving.size() - others.size() > 1 ? receiving : others;
@@ -164,7 +161,7 @@ public final class SyncStandbys {
             Situation s, Member member, Answer.Primary primary) {
         boolean may =
                 !same(member.name(), s.me().value())
-                        && member.status().state().equals("running")
+                        && member.status().running()
                         && !member.tags().nosync()
                         && !member.tags().nostream()
                         && namesakes(s, member) == 1;
@@ -193,7 +190,7 @@ public final class SyncStandbys {
         List<Sender> named = named(primary, member.name());
         return named.size() == 1
                 ? Optional.of(named.getFirst())
-                        .filter(one -> one.state().equals("streaming"))
+                        .filter(Sender::streams)
                         .filter(one -> !one.flushedLsn().isZero())
                         .filter(one -> comesFrom(s, member, one))
                 : Optional.empty();
@@ -262,7 +259,7 @@ public final class SyncStandbys {
     /** Whether every WAL sender has reloaded the setting. */
     static boolean knownToSenders(SyncDemand demand, Answer.Primary primary) {
         return primary.info().senders().stream()
-                .filter(sender -> sender.state().equals("streaming"))
+                .filter(Sender::streams)
                 .allMatch(sender ->
                         sender.syncPriority() > 0
                                 == (demand.wildcard()

@@ -3,6 +3,7 @@ package io.kumki.ha.upgrade;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRun;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LocalServer;
@@ -173,7 +174,8 @@ public record UpgradeRules(UpgradeFacts facts) implements Procedure {
                         && !s.cluster().hasRunningPrimary()
                         && s.cluster()
                                 .leaderMember()
-                                .filter(leader -> !leader.status().state().equals("start failed"))
+                                .filter(leader ->
+                                        !leader.status().state().is(ServerState.START_FAILED))
                                 .isPresent()
                 ? Optional.of(waits(s, "the primary starts first").after(SOON))
                 : Optional.empty();

@@ -11,6 +11,8 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
 import io.kumki.dcs.cluster.ClusterStatus;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.Situations;
 import io.kumki.ha.StandbyClusterRows;
@@ -363,7 +365,10 @@ public final class ElectionRows {
                         "a switchover was asked for, its leader's server runs without answering, and WAL arrives",
                         race().request("n1", "", "")
                                 .answers(standbyAnswer(1001, true))
-                                .heard("n1", new PeerAnswer.NoPosition("unknown", "demoted")),
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                new ServerState("unknown"), ServerRole.DEMOTED)),
                         "election.wal-still-flows"),
                 row(
                         "a switchover names it, its leader is silent, and WAL arrives",
@@ -375,7 +380,10 @@ public final class ElectionRows {
                         "a switchover names it, and its leader is stopping",
                         race().request("n1", "n2", "")
                                 .answers(standbyAnswer(1001, true))
-                                .heard("n1", new PeerAnswer.NoPosition("stopping", "demoted")),
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPING, ServerRole.DEMOTED)),
                         "election.requested"),
                 row(
                         "a failover names it, and WAL arrives",
@@ -387,7 +395,10 @@ public final class ElectionRows {
                         "a switchover was asked for, and its leader is down",
                         race().request("n1", "", "")
                                 .answers(standbyAnswer(1001, true))
-                                .heard("n1", new PeerAnswer.NoPosition("stopped", "replica")),
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPED, ServerRole.REPLICA)),
                         "election.wins"),
                 row(
                         "log grows",

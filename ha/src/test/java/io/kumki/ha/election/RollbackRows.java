@@ -8,6 +8,8 @@ import static io.kumki.ha.Situations.standby;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.Situations;
 import io.kumki.ha.StandbyClusterRows;
@@ -87,7 +89,10 @@ public final class RollbackRows {
                         "election.set-back-waits"),
                 row(
                         "one has no server",
-                        race().heard("n1", new PeerAnswer.NoPosition("stopped", "replica"))
+                        race().heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPED, ServerRole.REPLICA))
                                 .heard("n3", peer(1000)),
                         "election.set-back-waits"),
                 row(
@@ -216,7 +221,10 @@ public final class RollbackRows {
                                                                 5,
                                                                 Situations.NOW - 1,
                                                                 OptionalLong.empty()))))
-                                .heard("n2", new PeerAnswer.NoPosition("stopped", "demoted")),
+                                .heard(
+                                        "n2",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPED, ServerRole.DEMOTED)),
                         "recovery.not-synchronous-gives-up-lead"),
                 row(
                         "its primary is down, and another member has marked the rollback",
@@ -224,7 +232,10 @@ public final class RollbackRows {
                                 .set("synchronous_mode", true)
                                 .marked(99, "n1", "n2")
                                 .newAgent()
-                                .heard("n2", new PeerAnswer.NoPosition("stopped", "demoted")),
+                                .heard(
+                                        "n2",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPED, ServerRole.DEMOTED)),
                         "recovery.not-synchronous-gives-up-lead"),
                 row(
                         "a new agent",

@@ -6,6 +6,8 @@ import static io.kumki.ha.Situations.standby;
 import static java.time.Duration.ofSeconds;
 
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.Situations;
 import io.kumki.ha.lifecycle.Published;
@@ -19,7 +21,8 @@ import org.junit.jupiter.params.provider.Arguments;
 public final class VoteRows {
 
     private static final PeerAnswer CONFIRMING = peer(1000).withConfirmsCommits(true);
-    private static final PeerAnswer STOPPED = new PeerAnswer.NoPosition("stopped", "demoted");
+    private static final PeerAnswer STOPPED =
+            new PeerAnswer.NoPosition(ServerState.STOPPED, ServerRole.DEMOTED);
 
     private VoteRows() {}
 
@@ -80,7 +83,10 @@ public final class VoteRows {
                 row(
                         "the voter confirms, and the former primary left sessions behind",
                         voted().heard("n3", CONFIRMING)
-                                .heard("n1", new PeerAnswer.NoPosition("crashed", "demoted")),
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.CRASHED, ServerRole.DEMOTED)),
                         "election.lacks-votes"),
                 row(
                         "a voter, and the former leader doesn't answer",

@@ -8,6 +8,8 @@ import static io.kumki.ha.Situations.standby;
 import static java.time.Duration.ofSeconds;
 
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.LeaseGap;
@@ -82,7 +84,10 @@ public final class LeaseGapRows {
                         "leader.replaced-gives-up-lead"),
                 row(
                         "back, and a primary that is cut off gives no position",
-                        back().heard("n1", new PeerAnswer.NoPosition("running", "demoted")),
+                        back().heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.RUNNING, ServerRole.DEMOTED)),
                         "leader.waits-after-absence"),
                 row(
                         "elected again after its lease ended",
@@ -94,11 +99,17 @@ public final class LeaseGapRows {
                         "leader.promotes"),
                 row(
                         "back, and a standby is stopped",
-                        back().heard("n1", new PeerAnswer.NoPosition("stopped", "replica")),
+                        back().heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPED, ServerRole.REPLICA)),
                         "leader.promotes"),
                 row(
                         "back, and another primary is starting",
-                        back().heard("n1", new PeerAnswer.NoPosition("starting", "primary")),
+                        back().heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STARTING, ServerRole.PRIMARY)),
                         "leader.waits-after-absence"),
                 row(
                         "back, and a member doesn't answer",

@@ -6,6 +6,8 @@ import static io.kumki.ha.Situations.standby;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.MemoryUpdate;
 import io.kumki.ha.Situations;
@@ -104,7 +106,8 @@ class PrimaryCensusTest {
                         alarmed.after(
                                         s,
                                         heard(
-                                                new PeerAnswer.NoPosition("stopped", "demoted"),
+                                                new PeerAnswer.NoPosition(
+                                                        ServerState.STOPPED, ServerRole.DEMOTED),
                                                 AWAY))
                                 .names())
                 .isEmpty();

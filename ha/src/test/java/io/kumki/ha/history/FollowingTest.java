@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.StandbyMemory;
@@ -121,7 +122,7 @@ public class FollowingTest {
         return new Member(
                 member.name(),
                 member.addresses(),
-                Member.Status.of(state, member.status().role(), "4.1.4"),
+                Member.Status.of(new ServerState(state), member.status().role(), "4.1.4"),
                 member.wal(),
                 member.tags(),
                 member.leaseId());

@@ -6,6 +6,8 @@ import static io.kumki.ha.Situations.peer;
 import static io.kumki.ha.Situations.standby;
 
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.AfterOperation;
@@ -210,7 +212,10 @@ public final class TimelineRows {
                 row(
                         "on a later timeline, and the last leader is a stopped standby",
                         lastLeaderTold(false)
-                                .heard("n1", new PeerAnswer.NoPosition("stopped", "replica")),
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPED, ServerRole.REPLICA)),
                         "election.unconfirmed-timeline"),
                 row(
                         "on a later timeline, and the last leader is an unreachable standby",
@@ -227,13 +232,19 @@ public final class TimelineRows {
                 row(
                         "on a later timeline, and the last leader is a crashed primary",
                         lastLeaderTold(false)
-                                .heard("n1", new PeerAnswer.NoPosition("crashed", "demoted")),
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.CRASHED, ServerRole.DEMOTED)),
                         "election.wins"),
                 row(
                         "a failover by hand while the last leader is a stopped standby",
                         lastLeaderTold(false)
                                 .request("", "n2", "")
-                                .heard("n1", new PeerAnswer.NoPosition("stopped", "replica")),
+                                .heard(
+                                        "n1",
+                                        new PeerAnswer.NoPosition(
+                                                ServerState.STOPPED, ServerRole.REPLICA)),
                         "election.requested"),
                 row(
                         "on a later timeline, and the last leader is back without one",

@@ -66,9 +66,9 @@ class PublishedTest {
     void aCustomBootstrapIsSeenInEachOfItsStates() {
         Situations ours = standby().noCluster().customBootstrap().doing(new Operation.Bootstrap());
         assertThat(Published.state(ours.mute(Postmaster.STOPPED).get()))
-                .isEqualTo("running custom bootstrap script");
+                .hasToString("running custom bootstrap script");
         assertThat(Published.state(ours.mute(Postmaster.STARTING).get()))
-                .isEqualTo("starting after custom bootstrap");
+                .hasToString("starting after custom bootstrap");
         LifecycleMemory.BootstrapStage failed =
                 new LifecycleMemory.BootstrapStage.Failed("exit code 1");
         assertThat(
@@ -78,11 +78,11 @@ class PublishedTest {
                                         .mute(Postmaster.STOPPED)
                                         .stage(failed)
                                         .get()))
-                .isEqualTo("custom bootstrap failed");
+                .hasToString("custom bootstrap failed");
         assertThat(Published.state(standby().mute(Postmaster.STOPPED).stage(failed).get()))
-                .isEqualTo("initdb failed");
+                .hasToString("initdb failed");
         assertThat(Published.state(standby().doing(new Operation.Bootstrap()).get()))
-                .isEqualTo("initializing new cluster");
+                .hasToString("initializing new cluster");
     }
 
     @Test
@@ -109,7 +109,11 @@ class PublishedTest {
 
     private static String after(Postmaster state, Operation operation, OperationOutcome outcome) {
         return Published.state(
-                standby().mute(state).memory(memory -> ended(memory, operation, outcome)).get());
+                        standby()
+                                .mute(state)
+                                .memory(memory -> ended(memory, operation, outcome))
+                                .get())
+                .text();
     }
 
     private static Memory ended(Memory memory, Operation operation, OperationOutcome outcome) {

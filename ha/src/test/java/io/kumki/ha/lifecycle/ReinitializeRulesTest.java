@@ -32,10 +32,10 @@ class ReinitializeRulesTest {
         Decision first = Rules.decide(requested().get());
         assertThat(first.actions()).isEmpty();
         assertThat(Published.state(requested().get().withMemory(first.memory())))
-                .isEqualTo("creating replica");
+                .hasToString("creating replica");
         Decision withdrawn = Rules.decide(standby().get().withMemory(first.memory()));
         assertThat(Published.state(standby().get().withMemory(withdrawn.memory())))
-                .isEqualTo("running");
+                .hasToString("running");
     }
 
     private static Situations diverged() {
@@ -52,7 +52,7 @@ class ReinitializeRulesTest {
 
         assertThat(first.actions()).isEmpty();
         assertThat(Published.state(diverged().get().withMemory(first.memory())))
-                .isEqualTo("creating replica");
+                .hasToString("creating replica");
     }
 
     @Test

@@ -7,6 +7,8 @@ import static io.kumki.ha.Situations.standby;
 
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.json.MemberJson;
 import io.kumki.ha.Situations;
@@ -136,7 +138,7 @@ public final class FastFailoverRows {
 
     private static Situations afterStop(Situations voter) {
         return voter.vacant()
-                .heard("n1", new PeerAnswer.NoPosition("stopped", "primary"))
+                .heard("n1", new PeerAnswer.NoPosition(ServerState.STOPPED, ServerRole.PRIMARY))
                 .heard("n3", peer(1000).withConfirmsCommits(true));
     }
 

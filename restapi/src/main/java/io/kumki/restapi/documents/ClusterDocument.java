@@ -1,7 +1,6 @@
 package io.kumki.restapi.documents;
 
 import io.kumki.dcs.cluster.ClusterSettings;
-import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
@@ -9,6 +8,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ShownRole;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
@@ -94,14 +94,12 @@ public final class ClusterDocument {
     }
 
     public static Standing standing(ClusterView view, ClusterSettings settings, Member member) {
-        String role = new ClusterDocument(view, settings).role(member.name());
+        ShownRole role = ShownRole.of(member, view, settings);
         Member.Status status = member.status();
         return new Standing(
                 member.name(),
-                role,
-                role.equals("leader")
-                        ? status.state()
-                        : member.wal().replicationState().orElse(status.state()),
+                role.name().toLowerCase(Locale.ROOT),
+                role.stateOf(member),
                 member.addresses().apiUrl(),
                 member.addresses().connUrl(),
                 status.restartPending(),
@@ -180,17 +178,6 @@ public final class ClusterDocument {
             fields.put("tags", member.tags().values());
         }
         return fields;
-    }
-
-    private String role(MemberName name) {
-        if (view.leadership().heldBy(name)) {
-            return settings.standbyCluster().isPresent() ? "standby_leader" : "leader";
-        }
-        SynchronousMode mode = settings.synchronousMode();
-        if (mode == SynchronousMode.OFF || !view.sync().namesStandby(name)) {
-            return "replica";
-        }
-        return mode == SynchronousMode.ON ? "sync_standby" : "quorum_standby";
     }
 
     private void putLag(

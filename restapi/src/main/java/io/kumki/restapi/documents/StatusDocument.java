@@ -33,13 +33,13 @@ public final class StatusDocument {
         NodeSnapshot node = probes.node();
         NodeSnapshot.ServerStatus server = node.server();
         Map<String, @Nullable Object> document = new LinkedHashMap<>();
-        document.put("state", server.state());
+        document.put("state", server.state().text());
         server.answer()
                 .ifPresent(answer ->
                         document.put(
                                 "postmaster_start_time",
                                 WireTime.withBlank(answer.postmasterStartTime())));
-        document.put("role", server.role());
+        document.put("role", server.role().text());
         server.answer().ifPresent(answer -> putAnswer(document, answer, probes));
         probes.standstill().ifPresent(still -> document.put("standstill", standstill(still)));
         server.rejoin().ifPresent(step -> document.put("rejoin", rejoin(step)));
@@ -82,7 +82,8 @@ public final class StatusDocument {
             document.put("quorum_standby", true);
         }
         document.put("timeline", answer.timeline() == 0 ? null : answer.timeline());
-        probes.replicationState().ifPresent(state -> document.put("replication_state", state));
+        probes.replicationState()
+                .ifPresent(state -> document.put("replication_state", state.text()));
         if (!answer.senders().isEmpty()) {
             document.put(
                     "replication", answer.senders().stream().map(StatusDocument::sender).toList());

@@ -83,10 +83,16 @@ public final class EventJournal implements EventSource {
             old = now.withCluster(Optional.empty());
         }
         if (!old.server().role().equals(now.server().role())) {
-            add(time, new NodeEvent.RoleChanged(now.server().role(), old.server().role()));
+            add(
+                    time,
+                    new NodeEvent.RoleChanged(
+                            now.server().role().text(), old.server().role().text()));
         }
         if (!old.server().state().equals(now.server().state())) {
-            add(time, new NodeEvent.StateChanged(now.server().state(), old.server().state()));
+            add(
+                    time,
+                    new NodeEvent.StateChanged(
+                            now.server().state().text(), old.server().state().text()));
         }
         leader(time, old, now);
         now.cluster().ifPresent(cluster -> members(time, now, cluster.view()));

@@ -3,6 +3,9 @@ package io.kumki.restapi.metrics;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ReplicationState;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeSnapshot.Wal;
 import io.kumki.restapi.Versions;
@@ -21,23 +24,23 @@ import java.util.Optional;
  */
 final class PatroniMetrics {
 
-    private static final List<String> STATES =
+    private static final List<ServerState> STATES =
             List.of(
-                    "initializing new cluster",
-                    "initdb failed",
-                    "running custom bootstrap script",
-                    "custom bootstrap failed",
-                    "creating replica",
-                    "running",
-                    "starting",
-                    "starting after custom bootstrap",
-                    "start failed",
-                    "restarting",
-                    "restart failed",
-                    "stopping",
-                    "stopped",
-                    "stop failed",
-                    "crashed");
+                    ServerState.INITDB,
+                    ServerState.INITDB_FAILED,
+                    ServerState.CUSTOM_BOOTSTRAP,
+                    ServerState.CUSTOM_BOOTSTRAP_FAILED,
+                    ServerState.CREATING_REPLICA,
+                    ServerState.RUNNING,
+                    ServerState.STARTING,
+                    ServerState.BOOTSTRAP_STARTING,
+                    ServerState.START_FAILED,
+                    ServerState.RESTARTING,
+                    ServerState.RESTART_FAILED,
+                    ServerState.STOPPING,
+                    ServerState.STOPPED,
+                    ServerState.STOP_FAILED,
+                    ServerState.CRASHED);
 
     private static final String STATE_NAMES =
             "0=initdb, 1=initdb_failed, 2=custom_bootstrap, 3=custom_bootstrap_failed,"
@@ -71,7 +74,10 @@ final class PatroniMetrics {
                 "patroni_postmaster_start_time",
                 "When the server was started, seconds since the epoch",
                 seconds(answer.map(NodeSnapshot.Answer::postmasterStartTime)));
-        flag("patroni_primary", "Whether this node is primary", server.role().equals("primary"));
+        flag(
+                "patroni_primary",
+                "Whether this node is primary",
+                server.role().is(ServerRole.PRIMARY));
         position(
                 "patroni_xlog_location",
                 "WAL position of a primary in bytes",
@@ -80,8 +86,11 @@ final class PatroniMetrics {
         flag(
                 "patroni_standby_leader",
                 "Whether this node leads a standby cluster",
-                server.role().equals("standby_leader"));
-        flag("patroni_replica", "Whether this node is a standby", server.role().equals("replica"));
+                server.role().is(ServerRole.STANDBY_LEADER));
+        flag(
+                "patroni_replica",
+                "Whether this node is a standby",
+                server.role().is(ServerRole.REPLICA));
         flag(
                 "patroni_sync_standby",
                 "Whether this node is a synchronous standby",
@@ -92,15 +101,15 @@ final class PatroniMetrics {
                 probes.synchronous(SynchronousMode.QUORUM));
         standby(probes.standby());
         if (answer.isPresent()) {
-            Optional<String> state = probes.replicationState();
+            Optional<ReplicationState> state = probes.replicationState();
             flag(
                     "patroni_postgres_streaming",
                     "Whether WAL arrives by streaming",
-                    state.equals(Optional.of("streaming")));
+                    state.equals(Optional.of(ReplicationState.STREAMING)));
             flag(
                     "patroni_postgres_in_archive_recovery",
                     "Whether WAL arrives from the archive",
-                    state.equals(Optional.of("in archive recovery")));
+                    state.equals(Optional.of(ReplicationState.FROM_ARCHIVE)));
         }
         gauge(
                 "patroni_postgres_server_version",

@@ -5,6 +5,9 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ReplicationState;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
 import io.kumki.restapi.DumpStatus;
@@ -246,32 +249,35 @@ public record Probes(
     /** A primary that can't commit may still serve reads. */
     private boolean leadsAsPrimary() {
         return pausedWithoutStore()
-                ? role("primary")
+                ? role(ServerRole.PRIMARY)
                 : leads() && node.settings().standbyCluster().isEmpty();
     }
 
     private boolean leader() {
-        return pausedWithoutStore() ? role("primary") || role("standby_leader") : leads();
+        return pausedWithoutStore()
+                ? role(ServerRole.PRIMARY) || role(ServerRole.STANDBY_LEADER)
+                : leads();
     }
 
     private boolean standbyLeader() {
         return pausedWithoutStore()
-                ? role("standby_leader")
+                ? role(ServerRole.STANDBY_LEADER)
                 : leads()
                         && node.settings().standbyCluster().isPresent()
-                        && (role("replica") || role("standby_leader"));
+                        && (role(ServerRole.REPLICA) || role(ServerRole.STANDBY_LEADER));
     }
 
     private boolean replica(Query query) {
         boolean leadsStandbyCluster =
                 !pausedWithoutStore() && leads() && node.settings().standbyCluster().isPresent();
-        return role("replica")
+        return role(ServerRole.REPLICA)
                 && running()
                 && !leadsStandbyCluster
                 && !node.tags().noloadbalance()
                 && !lags(query)
                 && standstill().isEmpty()
                 && query.get("replication_state")
+                        .map(ReplicationState::new)
                         .map(wanted -> replicationState().filter(wanted::equals).isPresent())
                         .orElse(true);
     }
@@ -302,7 +308,7 @@ public record Probes(
         if (leads()) {
             return true;
         }
-        if (!running() || !replicationState().equals(Optional.of("streaming"))) {
+        if (!running() || !replicationState().equals(Optional.of(ReplicationState.STREAMING))) {
             return false;
         }
         if (cluster().isEmpty() && leaderEnd().isEmpty()) {
@@ -329,7 +335,7 @@ public record Probes(
         return node.server().answer().flatMap(NodeSnapshot.Answer::leaderEndLsn);
     }
 
-    public Optional<String> replicationState() {
+    public Optional<ReplicationState> replicationState() {
         return standby().isPresent()
                 ? node.server().answer().flatMap(NodeSnapshot.Answer::replicationState)
                 : Optional.empty();
@@ -364,12 +370,12 @@ public record Probes(
         return node.settings().pause() && cluster().isEmpty();
     }
 
-    private boolean role(String role) {
+    private boolean role(ServerRole role) {
         return node.server().role().equals(role);
     }
 
     public boolean running() {
-        return node.server().state().equals("running");
+        return node.server().state().is(ServerState.RUNNING);
     }
 
     /** Whole seconds since the epoch of the last good read of the store, 0 without one. */

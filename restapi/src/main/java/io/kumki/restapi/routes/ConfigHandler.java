@@ -110,7 +110,7 @@ final class ConfigHandler {
                             case WriteOutcome.Applied _ -> merged;
                             case WriteOutcome.Rejected rejected when rejected.byEtcd() ->
                                     throw notWritten(rejected);
-                            case WriteOutcome.Rejected(String reason) ->
+                            case WriteOutcome.Rejected(String reason, _) ->
                                     throw Refusal.page(
                                             409,
                                             "the configuration was not changed because"

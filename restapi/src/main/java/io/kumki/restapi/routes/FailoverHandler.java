@@ -6,6 +6,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.http.Answer;
@@ -108,7 +109,7 @@ final class FailoverHandler {
     private Future<WriteOutcome> write(FailoverRequest request) {
         return control.requestFailover(request, OptionalLong.empty())
                 .map(outcome -> {
-                    if (outcome instanceof WriteOutcome.Rejected(String reason)) {
+                    if (outcome instanceof WriteOutcome.Rejected(String reason, _)) {
                         throw new Refusal(
                                 Answer.text(503, "failed to write failover key into DCS", reason));
                     }
@@ -217,10 +218,9 @@ final class FailoverHandler {
         private static boolean isPromoted(ClusterView seen) {
             return seen.leaderMember()
                     .map(Member::status)
-                    .filter(status -> status.state().equals("running"))
+                    .filter(Member.Status::running)
                     .filter(status ->
-                            status.role().equals("primary")
-                                    || status.role().equals("standby_leader"))
+                            status.role().is(ServerRole.PRIMARY, ServerRole.STANDBY_LEADER))
                     .isPresent();
         }
 

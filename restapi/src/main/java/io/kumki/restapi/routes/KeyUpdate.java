@@ -36,7 +36,7 @@ record KeyUpdate<T>(
                                                                     202,
                                                                     Buffer.buffer(
                                                                             json.apply(content))));
-                                            case WriteOutcome.Rejected(String reason) ->
+                                            case WriteOutcome.Rejected(String reason, _) ->
                                                     tries > 1
                                                             ? attempt(tries - 1)
                                                             : error(

@@ -180,7 +180,7 @@ class ControlTest {
 
     @Test
     void aPatchThatEtcdRefusesBlamesNoOtherClient() {
-        api.node.writeOutcome = new WriteOutcome.Rejected("etcd at e:1 refused: no space");
+        api.node.writeOutcome = new WriteOutcome.Rejected("etcd at e:1 refused: no space", true);
         Reply reply = api.call("PATCH", "/config", "{\"ttl\": 20}");
         assertThat(reply.status()).isEqualTo(502);
         assertThat(reply.body()).contains("no space").doesNotContain("another client");

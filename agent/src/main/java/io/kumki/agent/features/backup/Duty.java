@@ -139,7 +139,6 @@ record Duty(
     }
 
     private static boolean streams(Member member) {
-        return member.status().state().equals("running")
-                && member.wal().replicationState().equals(Optional.of("streaming"));
+        return member.status().running() && member.streams();
     }
 }

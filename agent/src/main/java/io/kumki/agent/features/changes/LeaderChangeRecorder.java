@@ -7,6 +7,7 @@ import io.kumki.dcs.cluster.LeaderChanges.Phase;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.lifecycle.Published;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
@@ -72,7 +73,8 @@ public final class LeaderChangeRecorder {
                                 .filter(LeaderTakeover::changesLeader);
             } else if (action instanceof Action.ReleaseLeadership(Optional<Lsn> lastLsn)) {
                 // a failed promotion must not replace the resignation of the last primary
-                boolean neverPromoted = takeover.isPresent() && Published.role(s).equals("replica");
+                boolean neverPromoted =
+                        takeover.isPresent() && Published.role(s).is(ServerRole.REPLICA);
                 takeover = Optional.empty();
                 if (!neverPromoted) {
                     resign(
@@ -173,11 +175,11 @@ public final class LeaderChangeRecorder {
     }
 
     private static boolean holderIsStandby(Situation s, Leadership.Held held) {
-        Optional<String> role =
+        Optional<ServerRole> role =
                 held.holder().equals(s.me())
                         ? Optional.of(Published.role(s))
                         : s.cluster().member(held.holder()).map(member -> member.status().role());
-        return role.equals(Optional.of("replica"));
+        return role.equals(Optional.of(ServerRole.REPLICA));
     }
 
     private void resign(Situation s, String reason, Optional<Lsn> lastLsn) {
@@ -243,7 +245,7 @@ public final class LeaderChangeRecorder {
     private static Future<Void> applied(WriteOutcome outcome) {
         return switch (outcome) {
             case WriteOutcome.Applied _ -> Future.succeededFuture();
-            case WriteOutcome.Rejected(String reason) -> Future.failedFuture(reason);
+            case WriteOutcome.Rejected(String reason, _) -> Future.failedFuture(reason);
             case WriteOutcome.Unknown(String reason) -> Future.failedFuture(reason);
         };
     }

@@ -29,8 +29,7 @@ record GroupLayout(int group, NodeAddress primary, List<NodeAddress> secondaries
 
     private static List<NodeAddress> secondaries(ClusterView view, NodeAddress primary) {
         return view.members().values().stream()
-                .filter(member ->
-                        member.status().state().equals("running") && !member.tags().noloadbalance())
+                .filter(member -> member.status().running() && !member.tags().noloadbalance())
                 .flatMap(member -> NodeAddress.of(member).stream())
                 .filter(address -> !address.equals(primary))
                 .distinct()

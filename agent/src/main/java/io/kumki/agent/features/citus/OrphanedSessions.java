@@ -118,10 +118,8 @@ record OrphanedSessions(
         List<NodeAddress> servers = new ArrayList<>();
         for (Member member : view.members().values()) {
             // after a fast failover, the old primary's key remains, but it can't commit any more
-            boolean deposed =
-                    member.status().role().equals("primary")
-                            && !view.leadership().heldBy(member.name());
-            if (member.status().state().equals("running") && !deposed) {
+            boolean deposed = member.status().primary() && !view.leadership().heldBy(member.name());
+            if (member.status().running() && !deposed) {
                 NodeAddress.of(member).ifPresent(servers::add);
             }
         }

@@ -24,10 +24,8 @@ final class DumpPlan {
      */
     static List<Member> candidates(Collection<Member> members, MemberName leader) {
         return members.stream()
-                .filter(member -> member.status().state().equals("running"))
-                .filter(member ->
-                        member.name().equals(leader)
-                                || member.wal().replicationState().equals(Optional.of("streaming")))
+                .filter(member -> member.status().running())
+                .filter(member -> member.name().equals(leader) || member.streams())
                 .sorted(
                         Comparator.comparingInt((Member member) -> rank(member, leader))
                                 .thenComparing(Member::name))

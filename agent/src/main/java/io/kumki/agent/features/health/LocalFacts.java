@@ -11,6 +11,8 @@ import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.health.AccessRule;
 import io.kumki.health.CertificateChecks;
 import io.kumki.health.FencingCheck;
@@ -119,7 +121,7 @@ public final class LocalFacts {
         Answers answers = new Answers();
         answers.findings.addAll(ofAgent(config, now));
         ServerFacts server = ServerFacts.failed("its state is " + now.server().state());
-        if (now.server().state().equals("running")) {
+        if (now.server().state().is(ServerState.RUNNING)) {
             if (freshness == Freshness.NEW) {
                 unlogged = Optional.empty();
             }
@@ -327,7 +329,7 @@ public final class LocalFacts {
                         loop.watchdog().filter(WatchdogMetrics::armed).isPresent(),
                         loop.leaseGuardRuns())
                 .finding()
-                .filter(_ -> now.server().role().equals("primary") && !now.settings().pause());
+                .filter(_ -> now.server().role().is(ServerRole.PRIMARY) && !now.settings().pause());
     }
 
     private static List<Finding> citus(CitusStatus citus) {

@@ -11,6 +11,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.health.SelfTest;
 import io.kumki.health.SelfTest.Kind;
 import io.kumki.restapi.BackupStatus;
@@ -67,7 +68,7 @@ public record SelfTestPlans(
                             Duration.ZERO,
                             this::throughPooler));
         }
-        if (!now.server().state().equals("running")) {
+        if (!now.server().state().is(ServerState.RUNNING)) {
             return plans;
         }
         boolean leads = now.leadership().held(view.nowNanos());
@@ -153,7 +154,7 @@ public record SelfTestPlans(
             String name = other.name().value();
             boolean isLeader = cluster.leadership().heldBy(other.name());
             if (name.equals(me)
-                    || !other.status().state().equals("running")
+                    || !other.status().running()
                     || !(isLeader || (leads && !other.tags().nofailover()))) {
                 continue;
             }

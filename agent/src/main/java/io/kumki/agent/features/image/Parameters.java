@@ -124,7 +124,7 @@ final class Parameters {
                 draft.text("postgresql.config_dir")
                         .or(() -> draft.text(Identity.DATA_DIR))
                         .map(directory ->
-                                GeneratedConf.read(Path.of(directory, "postgresql.conf"))
+                                GeneratedConf.readIfPossible(Path.of(directory, "postgresql.conf"))
                                         .get("port"))
                         .orElse(wanted);
         if (last.equals(wanted)) {
@@ -148,7 +148,7 @@ final class Parameters {
                                     draft.text("postgresql.custom_conf")
                                             .orElse("postgresql.base.conf"));
                     inDataDirectory.putAll(
-                            GeneratedConf.read(
+                            GeneratedConf.readIfPossible(
                                     Files.exists(own)
                                             ? own
                                             : directory.resolve("postgresql.conf")));
@@ -288,7 +288,9 @@ final class Parameters {
         Map<String, String> stored = new TreeMap<>(inDataDirectory);
         draft.text(Identity.DATA_DIR)
                 .ifPresent(data ->
-                        stored.putAll(GeneratedConf.read(Path.of(data, "postgresql.auto.conf"))));
+                        stored.putAll(
+                                GeneratedConf.readIfPossible(
+                                        Path.of(data, "postgresql.auto.conf"))));
         return names.stream().anyMatch(name -> value(name).isPresent() || stored.containsKey(name));
     }
 

@@ -8,6 +8,7 @@ import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Situation;
 import io.vertx.core.Future;
@@ -15,7 +16,6 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
@@ -203,9 +203,7 @@ public final class EndpointSlices implements Companion, RoleListener {
     private static Set<String> standbysOf(Situation s, boolean onlyStreaming) {
         return s.cluster().members().values().stream()
                 .filter(member -> !member.name().equals(s.me()) && takesReaders(member))
-                .filter(member ->
-                        !onlyStreaming
-                                || member.wal().replicationState().equals(Optional.of("streaming")))
+                .filter(member -> !onlyStreaming || member.streams())
                 .flatMap(member -> member.addresses().connUrl().stream())
                 .map(URL::matcher)
                 .filter(Matcher::matches)
@@ -214,8 +212,8 @@ public final class EndpointSlices implements Companion, RoleListener {
     }
 
     private static boolean takesReaders(Member member) {
-        return member.status().role().equals("replica")
-                && member.status().state().equals("running")
+        return member.status().role().is(ServerRole.REPLICA)
+                && member.status().running()
                 && !member.tags().noloadbalance();
     }
 }

@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ProcedureRun;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.ha.model.Upstream;
 import io.kumki.ha.procedure.JobResult;
 import java.io.IOException;
@@ -36,7 +37,7 @@ record RotationJobs(PostgresConfig config) {
     private static final String ROLES = "roles";
     private static final Duration LIMIT = Duration.ofSeconds(10);
     private static final String REMEDY =
-            ". Set the same next_password on all members, and reload them";
+            ". " + ReportPhrases.NEXT_PASSWORD_DIFFERS + " on all members, and reload them";
 
     /** On the leader. */
     JobResult offer() throws IOException, SQLException {

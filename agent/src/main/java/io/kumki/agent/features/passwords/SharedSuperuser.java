@@ -5,6 +5,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.features.citus.Authinfo;
 import io.kumki.agent.features.citus.Primaries;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.ha.procedure.JobResult;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -24,9 +25,11 @@ record SharedSuperuser(CitusSettings citus, PostgresConfig config) {
                         .noneMatch(verifier -> Verifiers.isNext(verifier, config.superuser()))) {
                     return Optional.of(
                             JobResult.failed(
-                                    "group "
-                                            + worker.getKey()
-                                            + " doesn't take part, or has another next_password for the superuser. Set the same next_password on all members of all groups, and reload them"));
+                                    "group %d %s, or has another next_password for the superuser. %s on all members of all groups, and reload them"
+                                            .formatted(
+                                                    worker.getKey(),
+                                                    ReportPhrases.GROUP_NOT_READY,
+                                                    ReportPhrases.NEXT_PASSWORD_DIFFERS)));
                 }
             }
         }

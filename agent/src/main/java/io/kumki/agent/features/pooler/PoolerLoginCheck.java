@@ -5,6 +5,7 @@ import io.kumki.agent.time.LoopClock;
 import io.kumki.common.background.Background;
 import io.kumki.common.sql.Sql;
 import io.kumki.config.HostPort;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -28,8 +29,6 @@ import java.util.stream.Collectors;
  * WAL, and runs only while there is a reader. Call it on the loop's context.
  */
 final class PoolerLoginCheck {
-
-    private static final String PROBLEM = "new clients can't log in through the pooler";
 
     /** Longer than {@code server_idle_timeout}, so that the check keeps no connection open. */
     private static final Duration AFTER_SUCCESS = Duration.ofSeconds(22);
@@ -104,7 +103,7 @@ final class PoolerLoginCheck {
 
     private void record(PooledLogin result) {
         last = result;
-        problems.list(PROBLEM, result.failure().stream().toList());
+        problems.list(ReportPhrases.POOLED_LOGIN_FAILS, result.failure().stream().toList());
     }
 
     private Future<Void> pause() {

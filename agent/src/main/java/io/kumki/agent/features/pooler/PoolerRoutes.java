@@ -64,7 +64,8 @@ final class PoolerRoutes {
                                 ? "declined"
                                 : target.flatMap(known -> s.cluster().member(known.member()))
                                         .map(member ->
-                                                member.status().role() + search.timeline(member))
+                                                member.status().role().text()
+                                                        + search.timeline(member))
                                         .orElse("");
         return new Route(
                 target,

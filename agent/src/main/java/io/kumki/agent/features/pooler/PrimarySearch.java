@@ -4,6 +4,7 @@ import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.model.PeerAnswer;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -148,6 +149,6 @@ final class PrimarySearch {
                         .map(answers ->
                                 answers.get(member.name()) instanceof PeerAnswer.Reached reached
                                         && reached.primary()
-                                        && reached.state().equals("running"));
+                                        && reached.state().is(ServerState.RUNNING));
     }
 }

@@ -120,9 +120,7 @@ public final class RoleAnnouncer implements Companion {
         }
         return s.cluster()
                 .leaderMember()
-                .filter(leader ->
-                        leader.status().role().equals("primary")
-                                && leader.status().state().equals("running"))
+                .filter(leader -> leader.status().primary() && leader.status().running())
                 .map(Member::name);
     }
 

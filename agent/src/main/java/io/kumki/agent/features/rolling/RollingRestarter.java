@@ -5,7 +5,6 @@ import io.kumki.agent.features.procedure.Polling;
 import io.kumki.agent.features.procedure.ProgressWriter;
 import io.kumki.agent.node.Companion;
 import io.kumki.agent.node.HaLoop;
-import io.kumki.agent.postgres.settings.ProvenConfiguration;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.ProcedureStore;
@@ -23,7 +22,6 @@ import io.kumki.ha.rolling.RollingStep;
 import io.kumki.ha.rolling.RollingSteps;
 import io.kumki.restapi.NodeControl.RestartResult;
 import io.vertx.core.Future;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -46,15 +44,15 @@ public final class RollingRestarter implements Companion {
     private boolean requesting;
 
     /**
-     * @param refresh applies the configuration, and returns the server's problems with it once the
-     *     pending restarts are known
+     * @param refresh applies the configuration, and completes once the pending restarts are known.
+     *     Its result says why, if the server didn't start with it
      */
     public RollingRestarter(
             HaLoop loop,
             LoopClock clock,
             ClusterStore store,
             ProcedureStore procedures,
-            Supplier<Future<List<String>>> refresh) {
+            Supplier<Future<Optional<String>>> refresh) {
         Runnable wake = () -> clock.execute(loop::wake);
         this.loop = loop;
         this.store = store;
@@ -109,7 +107,7 @@ public final class RollingRestarter implements Companion {
         return loop.requests()
                 .restart(
                         new ScheduledRestart.Conditions(
-                                Optional.of(Published.role(s)),
+                                Optional.of(Published.role(s).text()),
                                 Optional.empty(),
                                 OptionalInt.empty(),
                                 false,
@@ -120,12 +118,8 @@ public final class RollingRestarter implements Companion {
                                 : JobResult.done(""));
     }
 
-    private static JobResult verdict(List<String> problems) {
-        return problems.stream()
-                .filter(ProvenConfiguration::isItsProblem)
-                .findFirst()
-                .map(JobResult::failed)
-                .orElse(JobResult.done(""));
+    private static JobResult verdict(Optional<String> failedStart) {
+        return failedStart.map(JobResult::failed).orElse(JobResult.done(""));
     }
 
     private void request(FailoverRequest request) {

@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.files;
 
 import io.kumki.common.files.ForeignText;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.Locale;
 import java.util.Map;
@@ -37,8 +38,8 @@ public final class GeneratedConf {
         return Optional.ofNullable(setting.getOrDefault("include", setting.get("include_dir")));
     }
 
-    /** The settings of a file, the last one of each name; none if the file can't be read. */
-    public static SortedMap<String, String> read(Path file) {
+    /** The settings of a file, the last one of each name; none if there is no such file. */
+    public static SortedMap<String, String> read(Path file) throws IOException {
         return readLines(file, _ -> true);
     }
 
@@ -46,8 +47,17 @@ public final class GeneratedConf {
      * Only the settings with these lower-case names. Other lines aren't parsed, which saves most of
      * the time.
      */
-    public static SortedMap<String, String> read(Path file, Set<String> names) {
+    public static SortedMap<String, String> read(Path file, Set<String> names) throws IOException {
         return readLines(file, line -> names.contains(firstWord(line)));
+    }
+
+    /** For defaults that a later step checks: a file that can't be read gives none. */
+    public static SortedMap<String, String> readIfPossible(Path file) {
+        try {
+            return read(file);
+        } catch (IOException _) {
+            return new TreeMap<>();
+        }
     }
 
     private static String firstWord(String line) {
@@ -59,11 +69,12 @@ public final class GeneratedConf {
         return text.substring(0, end).toLowerCase(Locale.ROOT);
     }
 
-    private static SortedMap<String, String> readLines(Path file, Predicate<String> wanted) {
+    private static SortedMap<String, String> readLines(Path file, Predicate<String> wanted)
+            throws IOException {
         SortedMap<String, String> settings = new TreeMap<>();
         try {
             ForeignText.read(file).lines().filter(wanted).forEach(line -> parse(line, settings));
-        } catch (IOException e) {
+        } catch (NoSuchFileException _) {
             return new TreeMap<>();
         }
         return settings;

@@ -7,6 +7,7 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.programs.ShellWords;
 import io.kumki.common.background.Background;
+import io.kumki.dcs.cluster.ServerRole;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,10 +55,8 @@ public final class CallbackScripts implements AutoCloseable {
     private final AtomicReference<Call> running = new AtomicReference<>(Call.ended());
     private final AtomicReference<Call> reloading = new AtomicReference<>(Call.ended());
 
-    private static final String DEMOTED = "demoted";
-
-    /** The role of the last call; empty before the first. */
-    private volatile String role = "";
+    /** The role of the last call. */
+    private volatile ServerRole role = ServerRole.NONE;
 
     /** The last call was a configured {@code on_stop}. */
     private volatile boolean stopTold;
@@ -79,9 +78,11 @@ public final class CallbackScripts implements AutoCloseable {
     }
 
     /** Returns at once; does nothing if no such callback is configured. */
-    public void call(String name, String newRole) {
+    public void call(String name, ServerRole newRole) {
         boolean sameStart =
-                name.equals("on_role_change") && newRole.equals("primary") && role.equals(newRole);
+                name.equals("on_role_change")
+                        && newRole.is(ServerRole.PRIMARY)
+                        && role.equals(newRole);
         role = newRole;
         String command = config.get().scripts().callbacks().get(name);
         stopTold = name.equals(STOP) && command != null;
@@ -89,11 +90,7 @@ public final class CallbackScripts implements AutoCloseable {
             return;
         }
         List<String> words = new ArrayList<>(ShellWords.split(command));
-        words.addAll(
-                List.of(
-                        name,
-                        newRole.equals("promoted") ? "primary" : newRole,
-                        config.get().clusterName()));
+        words.addAll(List.of(name, newRole.text(), config.get().clusterName()));
         Call mine = Call.begin();
         Call earlier = (name.equals(RELOAD) ? reloading : running).getAndSet(mine);
         Background.virtual("callback-" + name)
@@ -128,15 +125,15 @@ public final class CallbackScripts implements AutoCloseable {
 
     /** A leader is about to be stopped for good. */
     public void stepsDown() {
-        if (role.equals("primary") || role.equals("promoted") || role.equals("standby_leader")) {
-            role = DEMOTED;
+        if (role.is(ServerRole.PRIMARY, ServerRole.STANDBY_LEADER)) {
+            role = ServerRole.DEMOTED;
         }
     }
 
     /** The leadership has ended and the server is down, possibly after a crash. */
     public void demoted() {
         if (!stopTold) {
-            call("on_role_change", DEMOTED);
+            call("on_role_change", ServerRole.DEMOTED);
         }
     }
 
@@ -151,14 +148,14 @@ public final class CallbackScripts implements AutoCloseable {
      * @param leadsStandbyCluster whether it follows a remote as its cluster's leader now
      */
     public void unlessRoleChanges(String name, boolean leadsStandbyCluster) {
-        if (role.equals(leadsStandbyCluster ? "standby_leader" : "replica")) {
+        if (role.equals(leadsStandbyCluster ? ServerRole.STANDBY_LEADER : ServerRole.REPLICA)) {
             callInRole(name);
         }
     }
 
     private void callInRole(String name) {
-        String known = role;
-        if (!known.isEmpty()) {
+        ServerRole known = role;
+        if (!known.is(ServerRole.NONE)) {
             call(name, known);
         }
     }

@@ -203,7 +203,7 @@ public final class ConfigFiles {
     }
 
     /** The recovery settings in a standby's generated file; empty for other roles. */
-    public SortedMap<String, String> recoverySettings() {
+    public SortedMap<String, String> recoverySettings() throws IOException {
         return DataDirectories.standbySignal(installation.dataDir())
                 ? LimitedFetch.unwrap(
                         GeneratedConf.read(installation.confFile(), RecoverySettings.NAMES))

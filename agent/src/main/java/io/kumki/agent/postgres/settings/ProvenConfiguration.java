@@ -34,8 +34,6 @@ public record ProvenConfiguration(
 
     private static final Logger LOG = LoggerFactory.getLogger(ProvenConfiguration.class);
 
-    private static final String PROBLEM = "the server doesn't start with ";
-
     /** The server's address and name never fall back. Standby names are set elsewhere. */
     private static final Set<String> AS_WANTED =
             Set.of(
@@ -59,7 +57,7 @@ public record ProvenConfiguration(
             SortedMap<String, String> failed, ServerSetup installation, boolean standby) {
         Path dataDir = installation.dataDir();
         SortedMap<String, String> last =
-                GeneratedConf.read(
+                GeneratedConf.readIfPossible(
                         dataDir.resolve(
                                 installation.config().files().configBaseName() + ".conf.backup"));
         if (last.isEmpty()) {
@@ -140,14 +138,9 @@ public record ProvenConfiguration(
                 : (parameters.isEmpty() ? "" : parameters + ", ") + "pg_hba";
     }
 
-    /** Whether that text is a {@link #problem}. */
-    public static boolean isItsProblem(String text) {
-        return text.startsWith(PROBLEM);
-    }
-
     /** One sentence for {@code /patroni} and the log. */
     public String problem() {
-        return PROBLEM
+        return "the server doesn't start with "
                 + described()
                 + ": it runs with the configuration of its last start; correct what its log"
                 + " complains of (kumkictl edit-config), then restart it";

@@ -151,6 +151,14 @@ public final class ServerSetup {
                 : Stream.concat(known.rejections.stream(), failedStart(known).stream()).toList();
     }
 
+    /**
+     * Says why, if the server runs with an earlier configuration because the present one didn't
+     * start.
+     */
+    public Optional<String> failedStart() {
+        return Optional.ofNullable(checked.get()).flatMap(this::failedStart);
+    }
+
     private Optional<String> failedStart(Checked known) {
         return Optional.ofNullable(notStartable.get())
                 .filter(without -> without.equals(notStartable(known, without.problem)))

@@ -10,6 +10,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -145,7 +147,7 @@ class RecoveredGroupsIT {
                                     Optional.of("postgres://" + name + ":5432/postgres"),
                                     Optional.empty(),
                                     Optional.empty()),
-                            Member.Status.of("running", "primary", ""),
+                            Member.Status.of(ServerState.RUNNING, ServerRole.PRIMARY, ""),
                             new Member.WalProgress(
                                     Optional.empty(),
                                     Optional.empty(),

@@ -5,6 +5,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.restapi.CitusEvent;
 import java.io.IOException;
@@ -108,7 +110,9 @@ abstract class StandInCluster {
                                     Optional.empty(),
                                     Optional.empty()),
                             Member.Status.of(
-                                    "running", members.isEmpty() ? leaderRole : "replica", ""),
+                                    ServerState.RUNNING,
+                                    new ServerRole(members.isEmpty() ? leaderRole : "replica"),
+                                    ""),
                             Member.WalProgress.UNKNOWN,
                             Tags.NONE,
                             1));

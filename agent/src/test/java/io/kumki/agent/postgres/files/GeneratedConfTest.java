@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -52,7 +53,12 @@ class GeneratedConfTest {
     }
 
     @Test
-    void aMissingFileHasNoSettings(@TempDir Path directory) {
+    void aMissingFileHasNoSettings(@TempDir Path directory) throws IOException {
         assertThat(GeneratedConf.read(directory.resolve("none"))).isEmpty();
+    }
+
+    @Test
+    void aFileThatCannotBeReadIsNotAnEmptyOne(@TempDir Path inTheWay) {
+        assertThatThrownBy(() -> GeneratedConf.read(inTheWay)).isInstanceOf(IOException.class);
     }
 }

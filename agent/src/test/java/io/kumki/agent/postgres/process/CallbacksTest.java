@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.ServerFixture;
+import io.kumki.dcs.cluster.ServerRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ class CallbacksTest {
         Path seen = directory.resolve("seen");
         try (CallbackScripts callbacks =
                 callbacks("echo \"$@\" $PGDATA > " + seen + ".new; mv " + seen + ".new " + seen)) {
-            callbacks.call("on_role_change", "promoted");
+            callbacks.call("on_role_change", ServerRole.PRIMARY);
             await().untilAsserted(() ->
                     assertThat(seen)
                             .hasContent(
@@ -63,9 +64,9 @@ class CallbacksTest {
                                 + "; exit; }\n(trap '' TERM; sleep 3600) & echo $! > "
                                 + child
                                 + "; wait; sleep 3600")) {
-            callbacks.call("on_start", "replica");
+            callbacks.call("on_start", ServerRole.REPLICA);
             await().untilAsserted(() -> assertThat(child).content().isNotBlank());
-            callbacks.call("on_role_change", "primary");
+            callbacks.call("on_role_change", ServerRole.PRIMARY);
             await().untilAsserted(() -> assertThat(log).hasContent("next"));
         }
     }
@@ -77,7 +78,7 @@ class CallbacksTest {
             callbacks.stopped();
             callbacks.reloaded();
             callbacks.unlessRoleChanges("on_restart", false);
-            callbacks.call("on_start", "replica");
+            callbacks.call("on_start", ServerRole.REPLICA);
             await().untilAsserted(() -> assertThat(log).hasContent("on_start replica"));
             callbacks.unlessRoleChanges("on_restart", true);
             callbacks.unlessRoleChanges("on_reload", false);
@@ -100,7 +101,7 @@ class CallbacksTest {
                                 + go
                                 + " ]; do sleep 0.02; done; echo $2 >> "
                                 + log)) {
-            callbacks.call("on_start", "replica");
+            callbacks.call("on_start", ServerRole.REPLICA);
             callbacks.reloaded();
             await().untilAsserted(() ->
                     assertThat(log).content().contains("on_start").contains("on_reload"));
@@ -117,9 +118,9 @@ class CallbacksTest {
                                 + "; exit' TERM; echo $2 >> "
                                 + log
                                 + "\n[ $2 = on_start ] && while :; do sleep 0.05; done; true")) {
-            callbacks.call("on_start", "replica");
+            callbacks.call("on_start", ServerRole.REPLICA);
             await().untilAsserted(() -> assertThat(log).content().contains("on_start"));
-            callbacks.call("on_role_change", "primary");
+            callbacks.call("on_role_change", ServerRole.PRIMARY);
             await().untilAsserted(() ->
                     assertThat(log).content().contains("ended").contains("on_role_change"));
         }

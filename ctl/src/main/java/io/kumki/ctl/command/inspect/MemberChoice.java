@@ -38,7 +38,7 @@ final class MemberChoice {
     Optional<ServerAddress> find(Groups groups) {
         return role().members(groups).stream()
                 .filter(m -> member == null || m.name().value().equals(member))
-                .sorted(Comparator.comparing(m -> !m.status().state().equals("running")))
+                .sorted(Comparator.comparing(m -> !m.status().running()))
                 .flatMap(m -> ServerAddress.of(m).stream())
                 .findFirst();
     }

@@ -4,7 +4,6 @@ import io.kumki.ctl.command.base.ClusterCommand;
 import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.doctor.StandbyEvidence;
 import io.kumki.ctl.members.Reports;
-import io.kumki.ctl.members.ShownRole;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
@@ -14,6 +13,7 @@ import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ShownRole;
 import io.kumki.health.Finding;
 import io.kumki.health.Proofs;
 import io.kumki.health.Rehearsal;
@@ -124,7 +124,11 @@ public final class RehearseCommand extends ClusterCommand {
                         List.of(
                                 group,
                                 standby.name(),
-                                ShownRole.of(standby.member(), rehearsal.view()).text(),
+                                ShownRole.of(
+                                                standby.member(),
+                                                rehearsal.view(),
+                                                Groups.settings(rehearsal.view()))
+                                        .text(),
                                 standby.running() ? rehearsal.behindBytes(standby) : "",
                                 rehearsal.verdict(standby),
                                 risks.getOrDefault(standby, List.of()).stream()

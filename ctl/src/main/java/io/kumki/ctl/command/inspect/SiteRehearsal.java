@@ -2,7 +2,6 @@ package io.kumki.ctl.command.inspect;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.doctor.Doctor;
-import io.kumki.ctl.members.ShownRole;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
@@ -11,6 +10,7 @@ import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Session;
 import io.kumki.dcs.EtcdMember;
+import io.kumki.dcs.cluster.ShownRole;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.health.Evidence;
 import io.kumki.health.Finding;
@@ -70,7 +70,11 @@ record SiteRehearsal(Session session, ClusterAccess cluster, Site site, OutputFo
                                 group,
                                 text(report.member().site()),
                                 report.name(),
-                                ShownRole.of(report.member(), evidence.view()).text(),
+                                ShownRole.of(
+                                                report.member(),
+                                                evidence.view(),
+                                                Groups.settings(evidence.view()))
+                                        .text(),
                                 result(loss, report)));
             }
         });

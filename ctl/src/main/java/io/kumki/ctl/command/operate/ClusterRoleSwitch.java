@@ -12,6 +12,8 @@ import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.StandbySection;
 import java.time.Duration;
 import java.util.Collections;
@@ -30,7 +32,6 @@ import picocli.CommandLine.Parameters;
  */
 abstract class ClusterRoleSwitch extends CtlCommand {
 
-    private static final String RUNNING = "running";
     private static final String OVERWRITE = "overwrite_from";
 
     @Parameters(
@@ -49,7 +50,7 @@ abstract class ClusterRoleSwitch extends CtlCommand {
     abstract String noun();
 
     /** The role of the leader when it is done. */
-    abstract String wantedRole();
+    abstract ServerRole wantedRole();
 
     /** Whether a former leader is waited for as well. */
     abstract boolean formerLeaderComesBack();
@@ -162,13 +163,17 @@ abstract class ClusterRoleSwitch extends CtlCommand {
                         ? Optional.of(
                                 view.member(former.name())
                                         .map(Member::status)
-                                        .orElse(Member.Status.of("None", "", "")))
+                                        .orElse(
+                                                Member.Status.of(
+                                                        new ServerState("None"),
+                                                        ServerRole.NONE,
+                                                        "")))
                         : Optional.empty();
         boolean leads =
                 leader.filter(status -> status.role().equals(wantedRole()))
-                        .filter(status -> status.state().equals(RUNNING))
+                        .filter(Member.Status::running)
                         .isPresent();
-        if (leads && before.map(Member.Status::state).orElse(RUNNING).equals(RUNNING)) {
+        if (leads && before.map(Member.Status::running).orElse(true)) {
             return true;
         }
         print(
@@ -176,8 +181,8 @@ abstract class ClusterRoleSwitch extends CtlCommand {
                         .formatted(
                                 seconds(),
                                 view.leader().isPresent() ? "False" : "True",
-                                leader.map(Member.Status::role).orElse("None"),
-                                leader.map(Member.Status::state).orElse("None"),
+                                leader.map(status -> status.role().text()).orElse("None"),
+                                leader.map(status -> status.state().text()).orElse("None"),
                                 before.map(status ->
                                                 ", previous leader state: '" + status.state() + "'")
                                         .orElse("")));

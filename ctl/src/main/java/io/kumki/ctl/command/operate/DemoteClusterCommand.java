@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.cluster.ServerRole;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -41,8 +42,8 @@ public final class DemoteClusterCommand extends ClusterRoleSwitch {
     }
 
     @Override
-    protected String wantedRole() {
-        return "standby_leader";
+    protected ServerRole wantedRole() {
+        return ServerRole.STANDBY_LEADER;
     }
 
     @Override

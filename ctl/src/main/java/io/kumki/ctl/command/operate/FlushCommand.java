@@ -92,7 +92,7 @@ public final class FlushCommand extends MembersCommand {
                             : OptionalLong.of(request.modRevision());
             WriteOutcome written =
                     cluster.write(cluster.store().putFailover(FailoverRequest.NONE, revision));
-            if (written instanceof WriteOutcome.Rejected(String reason)) {
+            if (written instanceof WriteOutcome.Rejected(String reason, _)) {
                 throw new CtlException(
                         "the scheduled switchover changed meanwhile and was left alone: " + reason);
             }

@@ -179,7 +179,7 @@ abstract class LeaderChange extends ClusterCommand {
             WriteOutcome written =
                     cluster.write(
                             cluster.store().putFailover(wish.request(), OptionalLong.empty()));
-            if (written instanceof WriteOutcome.Rejected(String reason)) {
+            if (written instanceof WriteOutcome.Rejected(String reason, _)) {
                 throw new CtlException("failed to write failover key into DCS: " + reason);
             }
             printMembers(cluster, view);

@@ -2,6 +2,7 @@ package io.kumki.ctl.command.operate;
 
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.StandbySection;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -24,8 +25,8 @@ public final class PromoteClusterCommand extends ClusterRoleSwitch {
     }
 
     @Override
-    protected String wantedRole() {
-        return "primary";
+    protected ServerRole wantedRole() {
+        return ServerRole.PRIMARY;
     }
 
     @Override

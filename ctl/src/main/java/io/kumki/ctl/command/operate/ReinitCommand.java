@@ -13,6 +13,7 @@ import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.health.Report;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -33,7 +34,7 @@ public final class ReinitCommand extends ClusterCommand {
     private static final Logger LOG = LoggerFactory.getLogger(ReinitCommand.class);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
-    private static final String AT_WORK = "creating replica";
+
     private static final String OTHER_OPERATION = " already in progress";
 
     @Parameters(
@@ -161,7 +162,8 @@ public final class ReinitCommand extends ClusterCommand {
                             .collect(Collectors.joining("; ")));
             for (Report report : reports) {
                 report.failure().ifPresent(failure -> LOG.warn("{}", failure));
-                if (report.failure().isEmpty() && !report.state().equals(AT_WORK)) {
+                if (report.failure().isEmpty()
+                        && !report.state().is(ServerState.CREATING_REPLICA)) {
                     Optional<String> failure = failureOfCopy(report);
                     print(
                             failure.map(why ->

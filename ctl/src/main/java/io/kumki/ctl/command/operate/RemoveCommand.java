@@ -44,7 +44,7 @@ public final class RemoveCommand extends ClusterCommand {
                             false));
             confirm(view);
             WriteOutcome outcome = cluster.write(cluster.store().deleteCluster());
-            if (outcome instanceof WriteOutcome.Rejected(String reason)) {
+            if (outcome instanceof WriteOutcome.Rejected(String reason, _)) {
                 throw new CtlException("etcd refused to delete the cluster: " + reason);
             }
             return DONE;

@@ -9,8 +9,6 @@ import java.util.Optional;
 /** Follows the start of this machine's services, from the moment of its creation. */
 public final class ServiceWatch {
 
-    public static final String STARTING = " is starting";
-
     /** A service that systemd has restarted this often during the wait won't start. */
     private static final int TOO_MANY_RESTARTS = 3;
 
@@ -40,7 +38,7 @@ public final class ServiceWatch {
                                 .formatted(unit, unit));
             }
             if (!unit.isReady()) {
-                return Optional.of("the service " + unit + STARTING);
+                return Optional.of("the service " + unit + " is starting");
             }
         }
         return Optional.empty();

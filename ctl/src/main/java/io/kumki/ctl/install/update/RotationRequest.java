@@ -6,11 +6,13 @@ import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRequests;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ProcedureRun.Phase;
 import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.dcs.cluster.RoutinePlans;
 import java.time.Duration;
 import java.util.Map;
@@ -95,20 +97,17 @@ record RotationRequest(Session session, ClusterAccess cluster) {
         return Optional.of(
                         run.reports().entrySet().stream()
                                 .filter(report -> !report.getValue().ok())
-                                .map(report ->
-                                        report.getValue().text().contains("same next_password")
-                                                ? (report.getValue()
-                                                                        .text()
-                                                                        .contains(
-                                                                                "doesn't take part")
-                                                                ? "another group"
-                                                                : report.getKey())
-                                                        + " lacks them"
-                                                : report.getKey()
-                                                        + " says: "
-                                                        + report.getValue().text())
+                                .map(report -> objection(report.getKey(), report.getValue().text()))
                                 .collect(Collectors.joining(", and ")))
                 .filter(text -> !text.isEmpty());
+    }
+
+    private static String objection(MemberName member, String text) {
+        if (!text.contains(ReportPhrases.NEXT_PASSWORD_DIFFERS)) {
+            return member + " says: " + text;
+        }
+        return (text.contains(ReportPhrases.GROUP_NOT_READY) ? "another group" : member)
+                + " lacks them";
     }
 
     void awaitEnd() {

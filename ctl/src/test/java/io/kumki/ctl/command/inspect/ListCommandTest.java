@@ -13,6 +13,8 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -92,8 +94,8 @@ class ListCommandTest {
                 .status(
                         "postgresql1",
                         new Member.Status(
-                                "running",
-                                "replica",
+                                ServerState.RUNNING,
+                                ServerRole.REPLICA,
                                 "4.1.4",
                                 false,
                                 true,
@@ -191,7 +193,7 @@ class ListCommandTest {
                                         Optional.of(behind),
                                         Optional.of(behind),
                                         Optional.empty(),
-                                        Optional.of("streaming"),
+                                        Optional.of(ReplicationState.STREAMING),
                                         0));
         assertThat(list(views))
                 .contains("| streaming |    |   0/36004E8 |  10 |    unknown |     |");
@@ -205,7 +207,7 @@ class ListCommandTest {
                         Optional.of(at),
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.of("streaming"),
+                        Optional.of(ReplicationState.STREAMING),
                         5);
         Member.WalProgress archive =
                 new Member.WalProgress(

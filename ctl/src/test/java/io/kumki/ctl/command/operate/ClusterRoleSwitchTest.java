@@ -8,6 +8,8 @@ import io.kumki.ctl.FakeApi;
 import io.kumki.ctl.FakeStore;
 import io.kumki.ctl.Views;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import java.io.IOException;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -43,7 +45,7 @@ class ClusterRoleSwitchTest {
     }
 
     private static Member.Status status(String role, String state) {
-        return Member.Status.of(state, role, "4.1.4");
+        return Member.Status.of(new ServerState(state), new ServerRole(role), "4.1.4");
     }
 
     private Views standbyCluster() {

@@ -31,11 +31,8 @@ final class VerifyPlan {
                 Stream.concat(
                                 members.stream()
                                         .filter(member -> !member.name().equals(leader))
-                                        .filter(member -> member.status().state().equals("running"))
-                                        .filter(member ->
-                                                member.wal()
-                                                        .replicationState()
-                                                        .equals(Optional.of("streaming")))
+                                        .filter(member -> member.status().running())
+                                        .filter(member -> member.streams())
                                         .map(Member::name)
                                         .sorted(),
                                 Stream.of(leader))

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.restapi.Verification;
 import io.kumki.restapi.VerificationStatus;
@@ -32,12 +34,12 @@ class VerifyPlanTest {
                                 new Member(
                                         new MemberName(name),
                                         Member.Addresses.NONE,
-                                        Member.Status.of("running", "", ""),
+                                        Member.Status.of(ServerState.RUNNING, ServerRole.NONE, ""),
                                         new Member.WalProgress(
                                                 Optional.empty(),
                                                 Optional.empty(),
                                                 Optional.empty(),
-                                                Optional.of("streaming")
+                                                Optional.of(ReplicationState.STREAMING)
                                                         .filter(_ -> streaming.contains(name)),
                                                 1),
                                         Tags.NONE,

@@ -1,12 +1,8 @@
-package io.kumki.ctl.members;
+package io.kumki.dcs.cluster;
 
-import io.kumki.ctl.session.Groups;
-import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
-import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.dcs.cluster.Member;
 
-/** A member's role in the member table. */
+/** A member's role in the member table and in {@code GET /cluster}. */
 public enum ShownRole {
     LEADER("Leader"),
     STANDBY_LEADER("Standby Leader"),
@@ -25,16 +21,23 @@ public enum ShownRole {
     }
 
     /** The role follows from the leader key, the sync key and the dynamic configuration. */
-    public static ShownRole of(Member member, ClusterView view) {
-        ClusterSettings settings = Groups.settings(view);
+    public static ShownRole of(Member member, ClusterView view, ClusterSettings settings) {
         if (view.leadership().heldBy(member.name())) {
             return settings.standbyCluster().isPresent() ? STANDBY_LEADER : LEADER;
         }
         if (settings.synchronousMode() == SynchronousMode.OFF
-                || !view.sync().active()
-                || !view.sync().names(member.name())) {
+                || !view.sync().namesStandby(member.name())) {
             return REPLICA;
         }
         return settings.synchronousMode() == SynchronousMode.QUORUM ? QUORUM_STANDBY : SYNC_STANDBY;
+    }
+
+    /** The state that is shown beside this role. For a standby, that is how it gets its WAL. */
+    public String stateOf(Member member) {
+        return member.wal()
+                .replicationState()
+                .filter(_ -> this != LEADER)
+                .map(ReplicationState::text)
+                .orElse(member.status().state().text());
     }
 }
