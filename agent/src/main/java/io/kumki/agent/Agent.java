@@ -1,23 +1,16 @@
 package io.kumki.agent;
 
-import io.kumki.agent.api.AgentControl;
-import io.kumki.agent.api.AgentView;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfigLoader;
-import io.kumki.agent.features.certificates.CertificateWatch;
-import io.kumki.agent.features.citus.CitusNode;
 import io.kumki.agent.features.image.LastStop;
-import io.kumki.agent.features.kubernetes.EndpointSlices;
 import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.HealthcheckFile;
 import io.kumki.agent.host.LogOutput;
-import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.peers.PeerTls;
 import io.kumki.agent.start.JoinCheck;
-import io.kumki.agent.start.StartChecks;
 import io.kumki.agent.start.UnprovenPrimary;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.Within;
@@ -34,7 +27,6 @@ import io.vertx.core.Vertx;
 import io.vertx.core.net.ClientSSLOptions;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
@@ -60,7 +52,7 @@ public final class Agent {
     private final LocalConfigLoader loader;
     private final IntConsumer exit;
     private final AgentParts parts;
-    private final CertificateWatch certificates;
+
     private @Nullable RestServer rest;
     private @Nullable LagMeter lag;
     private boolean ending;
@@ -75,14 +67,7 @@ public final class Agent {
         this.vertx = vertx;
         this.loader = loader;
         this.exit = exit;
-        this.parts = new AgentParts(vertx, node, this::loopEnded);
-        this.certificates =
-                new CertificateWatch(
-                        parts::node,
-                        parts.configuration::postgres,
-                        () -> parts.clock.execute(this::renewCertificates),
-                        parts.server::renewCertificates);
-        parts.loop.accompany(certificates);
+        this.parts = new AgentParts(vertx, node, this::loopEnded, this::renewCertificates);
         parts.loop.accompany(_ -> endWithoutConfiguration());
         parts.loop.accompany(_ -> manager.turned(parts.loop.snapshot(), ending));
     }
@@ -132,25 +117,8 @@ public final class Agent {
         RestServer.start(
                         vertx,
                         parts.node().rest(),
-                        new AgentView(
-                                        parts.loop.publisher(),
-                                        parts.clock,
-                                        parts.server::walPosition,
-                                        parts.citus,
-                                        parts.backups::status,
-                                        parts.slices,
-                                        Optional.of(parts.pooler))
-                                .with(parts.dumps)
-                                .with(certificates)
-                                .withHealth(parts::health),
-                        new AgentControl(
-                                        parts.loop,
-                                        parts.ofLoop,
-                                        this::reload,
-                                        parts.citus,
-                                        Optional.of(parts.backups))
-                                .with(parts.procedures)
-                                .with(parts.transactions))
+                        parts.features.view(),
+                        parts.features.control(this::reload))
                 .onSuccess(opened -> {
                     if (ending) {
                         opened.close();
@@ -174,7 +142,7 @@ public final class Agent {
                                         parts.loop.publisher().reportProgress();
                                     });
                     parts.loop.start();
-                    parts.checkVersions();
+                    parts.features.checkVersions();
                 })
                 .onFailure(failure ->
                         UnprovenPrimary.stop(
@@ -185,12 +153,7 @@ public final class Agent {
     private void tellHealthcheck(RestConfig restConfig, RestServer opened) {
         try {
             HealthcheckFile.write(
-                    RuntimeDirectory.of(
-                            StartChecks.runtimeBase(),
-                            parts.configuration.postgres().files().dataDir()),
-                    restConfig,
-                    parts.node(),
-                    opened.port());
+                    parts.runtimeDirectory(), restConfig, parts.node(), opened.port());
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("error", e.getMessage())
@@ -339,7 +302,7 @@ public final class Agent {
             manager.stopping();
         }
         parts.loop.stop();
-        parts.citus.ifPresent(CitusNode::close);
+
         if (lag != null) {
             lag.end();
         }
@@ -348,14 +311,10 @@ public final class Agent {
                 parts.node().image().isPresent() && rest != null
                         ? LastStop.of(parts.server)
                         : Future.succeededFuture();
-        Future<Void> pooled =
-                parts.pooler.close(parts.store, () -> manager.machineStops(parts.clock::execute));
-        Future.join(
-                        parts.slices.map(EndpointSlices::close).orElse(Future.succeededFuture()),
-                        parts.verifications.close(),
-                        pooled.compose(_ -> parts.store.close()),
-                        stopped.compose(_ -> parts.server.close()),
-                        pooled.compose(_ -> parts.peers.close()))
+        Future<?> features =
+                parts.features.close(
+                        manager, () -> Future.join(parts.store.close(), parts.peers.close()));
+        Future.join(features, stopped.compose(_ -> parts.server.close()))
                 .onComplete(_ -> exit.accept(code));
     }
 }

@@ -1,7 +1,6 @@
 package io.kumki.agent;
 
-import io.kumki.agent.features.passwords.PasswordRotator;
-import io.kumki.agent.features.passwords.PasswordWatch;
+import io.kumki.agent.features.citus.CitusNode;
 import io.kumki.agent.features.roles.ClientHold;
 import io.kumki.agent.features.rolling.RollingRestarter;
 import io.kumki.agent.features.upgrade.LocalUpgradeJobs;
@@ -9,7 +8,6 @@ import io.kumki.agent.features.upgrade.Upgrader;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.restapi.ProcedureControl;
-import io.kumki.restapi.RestoreControl;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.buffer.Buffer;
@@ -25,36 +23,23 @@ final class AgentProcedures implements ProcedureControl {
     private final LocalUpgradeJobs upgradeJobs;
     private final AgentRestores restores;
 
-    AgentProcedures(Vertx vertx, AgentParts parts, ClientHold clients) {
+    AgentProcedures(Vertx vertx, AgentParts parts, Optional<CitusNode> citus) {
         this.vertx = vertx;
         this.parts = parts;
-        Runnable wake = () -> parts.clock.execute(parts.loop::wake);
 
         this.upgradeJobs =
                 new LocalUpgradeJobs(parts::node, parts.configuration::postgres, this::download);
+        this.restores = new AgentRestores(vertx, parts, citus);
+    }
+
+    RollingRestarter rollingRestarter() {
+        return new RollingRestarter(
+                parts.loop, parts.clock, parts.store, parts.store, this::refreshConfiguration);
+    }
+
+    Upgrader upgrader(ClientHold clients) {
         parts.server.alsoObserve(upgradeJobs::look);
-        parts.loop.accompany(
-                new RollingRestarter(
-                        parts.loop,
-                        parts.clock,
-                        parts.store,
-                        parts.store,
-                        this::refreshConfiguration));
-        parts.loop.accompany(
-                new PasswordWatch(
-                        parts.configuration::postgres,
-                        parts.configuration::usePasswords,
-                        parts.clock));
-        parts.loop.accompany(
-                new PasswordRotator(
-                        parts::node,
-                        parts.configuration::postgres,
-                        parts.store,
-                        parts.clock,
-                        wake));
-        parts.loop.takePartIn(
-                new Upgrader(upgradeJobs::disk, upgradeJobs, parts.store, clients, wake));
-        this.restores = new AgentRestores(vertx, parts, wake);
+        return new Upgrader(upgradeJobs::disk, upgradeJobs, parts.store, clients, parts::wake);
     }
 
     private Future<Optional<String>> refreshConfiguration() {
@@ -79,7 +64,7 @@ final class AgentProcedures implements ProcedureControl {
     }
 
     @Override
-    public RestoreControl restores() {
+    public AgentRestores restores() {
         return restores;
     }
 }

@@ -33,6 +33,7 @@ final class AgentRestores implements RestoreControl {
 
     private final Vertx vertx;
     private final AgentParts parts;
+    private final Optional<CitusNode> citus;
     private final Optional<CitusSettings> coordinator;
 
     @FunctionalInterface
@@ -40,19 +41,23 @@ final class AgentRestores implements RestoreControl {
         T run(RestorePoints points) throws SQLException;
     }
 
-    AgentRestores(Vertx vertx, AgentParts parts, Runnable wake) {
+    AgentRestores(Vertx vertx, AgentParts parts, Optional<CitusNode> citus) {
+        this.citus = citus;
         this.vertx = vertx;
         this.parts = parts;
-        this.coordinator = parts.node().citus().filter(citus -> citus.group() == 0);
+        this.coordinator = parts.node().citus().filter(settings -> settings.group() == 0);
+    }
+
+    Restorer restorer() {
         LocalRestoreJobs jobs = new LocalRestoreJobs(parts::node, parts.configuration::postgres);
         parts.server.alsoObserve(jobs::look);
-        parts.loop.takePartIn(
-                parts.citus.isPresent()
-                        ? new Restorer(jobs, new GroupBarrier(parts.store), wake)
-                        : new Restorer(jobs, parts.store::putRestore, wake));
-        if (coordinator.isPresent()) {
-            parts.loop.accompany(new RestorePointSchedule(new Scheduled()));
-        }
+        return citus.isPresent()
+                ? new Restorer(jobs, new GroupBarrier(parts.store), parts::wake)
+                : new Restorer(jobs, parts.store::putRestore, parts::wake);
+    }
+
+    Optional<RestorePointSchedule> pointSchedule() {
+        return coordinator.map(_ -> new RestorePointSchedule(new Scheduled()));
     }
 
     private final class Scheduled implements RestorePointSchedule.Points {
@@ -63,9 +68,7 @@ final class AgentRestores implements RestoreControl {
 
         @Override
         public Optional<Set<Integer>> groups() {
-            return parts.citus
-                    .map(CitusNode::status)
-                    .flatMap(RestorePointSchedule::registeredGroups);
+            return citus.map(CitusNode::status).flatMap(RestorePointSchedule::registeredGroups);
         }
 
         @Override
@@ -82,14 +85,14 @@ final class AgentRestores implements RestoreControl {
 
     @Override
     public Future<GroupRestores> read() {
-        return parts.citus.isPresent()
+        return citus.isPresent()
                 ? parts.store.readGroups().map(GroupRestores::new)
                 : parts.store.read().map(view -> new GroupRestores(new TreeMap<>(Map.of(0, view))));
     }
 
     @Override
     public Future<WriteOutcome> write(SortedMap<Integer, RestoreState> states) {
-        return parts.citus.isPresent()
+        return citus.isPresent()
                 ? parts.store.putRestores(states)
                 : parts.store.putRestore(states.firstEntry().getValue());
     }

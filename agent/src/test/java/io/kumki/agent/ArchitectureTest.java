@@ -10,6 +10,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
@@ -143,6 +144,40 @@ class ArchitectureTest {
     }
 
     @Test
+    void theFeaturesHaveNoCycles() {
+        slices().matching("io.kumki.agent.features.(*)..").should().beFreeOfCycles().check(KUMKI);
+    }
+
+    /** A new package counts as the core, unless it is below {@code features}. */
+    @Test
+    void theCoreUsesNeitherAFeatureNorTheWiring() {
+        String[] others = {
+            "io.kumki.agent.features..",
+            "io.kumki.agent",
+            "io.kumki.agent.api..",
+            "io.kumki.agent.start.."
+        };
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(others)
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(others)
+                .check(KUMKI);
+    }
+
+    /** Each of the two programs has its {@code Main}. */
+    @Test
+    void noTwoClassesShareAName() {
+        assertThat(
+                        KUMKI.stream()
+                                .filter(JavaClass::isTopLevelClass)
+                                .map(JavaClass::getSimpleName)
+                                .filter(name -> !name.matches("Main|package-info")))
+                .doesNotHaveDuplicates();
+    }
+
+    @Test
     void noPackageUsesTheCompositionRoot() {
         noClasses()
                 .that()
@@ -156,7 +191,7 @@ class ArchitectureTest {
     @Test
     void theDocumentListsExactlyTheAgentsPackages() throws IOException {
         var listed =
-                Pattern.compile("(?m)^\\| `(agent[a-z.]*)`")
+                Pattern.compile("(?m)^\\| `((?:agent|ha)[a-z.]*)`")
                         .matcher(Files.readString(Path.of("../docs/dev/code-map.md")))
                         .results()
                         .map(row -> "io.kumki." + row.group(1));
@@ -165,7 +200,7 @@ class ArchitectureTest {
                 .hasSameElementsAs(
                         KUMKI.stream()
                                 .map(type -> type.getPackageName())
-                                .filter(name -> name.startsWith("io.kumki.agent"))
+                                .filter(name -> name.matches("io.kumki.(agent|ha).*"))
                                 .distinct()
                                 .toList());
     }
@@ -181,14 +216,13 @@ class ArchitectureTest {
                 .check(KUMKI);
     }
 
-    /** The others move across volumes, mustn't replace a file, or can't depend on that package. */
+    /** The others move across volumes, mustn't replace a file, or rotate the log. */
     @Test
     void filesAreRenamedInOnePlace() {
         noClasses()
                 .that()
-                .resideInAPackage("io.kumki.agent..")
-                .and()
-                .haveNameNotMatching(".*\\.(AtomicFiles|SetAside|ConfigFiles|LogFile)")
+                .haveNameNotMatching(
+                        ".*\\.(AtomicFiles|SetAside|ConfigFiles|LogFile|DebianTakeover)")
                 .should()
                 .callMethod(Files.class, "move", Path.class, Path.class, CopyOption[].class)
                 .check(KUMKI);

@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Site;

@@ -14,6 +14,7 @@ import io.kumki.dcs.cluster.Member.Addresses;
 import io.kumki.dcs.cluster.Member.Status;
 import io.kumki.dcs.cluster.Member.WalProgress;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;

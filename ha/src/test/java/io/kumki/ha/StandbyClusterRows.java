@@ -11,6 +11,7 @@ import static java.time.Duration.ofSeconds;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;

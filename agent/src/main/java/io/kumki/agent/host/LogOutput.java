@@ -9,7 +9,9 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.logging.ConsoleHandler;
@@ -36,7 +38,7 @@ public final class LogOutput {
     private static final String[] QUIET = {"io.grpc", "io.netty", "io.vertx", "io.etcd"};
 
     // held, because java.util.logging drops unreferenced loggers
-    private static final java.util.List<Logger> KEPT = new java.util.ArrayList<>();
+    private static final List<Logger> KEPT = new ArrayList<>();
 
     /** Looked up once, because each {@code GET /patroni} reads its handler. */
     private static final Logger ROOT = Logger.getLogger("");
@@ -65,7 +67,9 @@ public final class LogOutput {
         for (String name : QUIET) {
             keep(name, Level.SEVERE);
         }
-        settings.loggers().forEach((name, value) -> keep(name, level(value)));
+        settings.loggers()
+                .forEach((name, value) ->
+                        withPresentName(name).forEach(one -> keep(one, level(value))));
     }
 
     /** How many records the log couldn't take since {@link #configure}. On any thread. */
@@ -76,6 +80,16 @@ public final class LogOutput {
             }
         }
         return 0;
+    }
+
+    /**
+     * Configurations may name a feature's package as releases up to 0.5 had it, directly below the
+     * agent's.
+     */
+    static List<String> withPresentName(String logger) {
+        String grouped =
+                logger.replaceFirst("(?<=^io.kumki.agent.)(?=restore|verify|recover)", "backup.");
+        return List.of(logger, grouped.replace("io.kumki.agent.", "io.kumki.agent.features."));
     }
 
     private static void keep(String name, Level level) {

@@ -109,17 +109,15 @@ public final class HaLoop {
         companions.add(whileRunning(_ -> primaries.look()));
     }
 
-    /** Before {@link #start}: adds work that runs after each turn, until the loop stops. */
-    public void accompany(Companion companion) {
-        companions.add(whileRunning(companion));
-    }
-
     /**
-     * Before {@link #start}: shows a procedure to the rules, and runs its driver after each turn.
+     * Before {@link #start}: adds work that runs after each turn, until the loop stops. The rules
+     * also see the procedure of a {@link ProcedureDriver}.
      */
-    public void takePartIn(ProcedureDriver driver) {
-        knowledge.takesPartIn(driver);
-        accompany(driver);
+    public void accompany(Companion companion) {
+        if (companion instanceof ProcedureDriver driver) {
+            knowledge.takesPartIn(driver);
+        }
+        companions.add(whileRunning(companion));
     }
 
     /**

@@ -332,7 +332,7 @@ final class SimNode {
                             () -> Future.succeededFuture(Optional.empty())));
         }
         if (parts.scenario().upgrades()) {
-            loop.takePartIn(
+            loop.accompany(
                     new Upgrader(
                             upgrade::seen,
                             upgrade.jobs(new SimSteps(this, fresh, pgChance.fork())),
@@ -341,7 +341,7 @@ final class SimNode {
                             () -> clock.execute(loop::wake)));
         }
         if (parts.scenario().restoresData()) {
-            loop.takePartIn(
+            loop.accompany(
                     new Restorer(
                             new SimRestoreJobs(this, fresh, pgChance.fork()),
                             store::putRestore,

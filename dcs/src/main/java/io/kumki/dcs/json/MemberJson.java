@@ -6,6 +6,7 @@ import io.kumki.dcs.cluster.Member.Status;
 import io.kumki.dcs.cluster.Member.WalProgress;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.ServerRole;

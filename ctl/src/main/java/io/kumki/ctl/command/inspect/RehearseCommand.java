@@ -9,6 +9,7 @@ import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.session.ClusterAccess;
+import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.FastFailover;

@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
