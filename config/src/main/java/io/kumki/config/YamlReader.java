@@ -41,7 +41,10 @@ import org.yaml.snakeyaml.resolver.Resolver;
  */
 public final class YamlReader {
 
-    /** Of a file, and of all files of a directory. More ends an agent that reloads them. */
+    /**
+     * The limit for a file, and for all files of a directory. More would end an agent that reloads
+     * them.
+     */
     public static final int MAX_CHARACTERS = 1 << 20;
 
     /** Keys and values. */

@@ -18,7 +18,7 @@ public record EtcdMember(String name, List<String> hosts, State state) {
     public enum State {
         ANSWERS,
         SILENT,
-        /** It has a vote, but this client has no address for it, or uses a proxy. */
+        /** The server has a vote, but this client has no address for it, or uses a proxy. */
         UNCHECKED,
         /** It has no vote. */
         LEARNER

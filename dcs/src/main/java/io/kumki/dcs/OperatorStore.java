@@ -53,7 +53,7 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
             this(voters, servers, false, List.of(), Optional.empty(), List.of());
         }
 
-        /** Of an etcd that doesn't list its members. */
+        /** The health of an etcd that doesn't list its members. */
         public static StoreHealth unlisted(Throwable failure) {
             return new StoreHealth(
                     0,

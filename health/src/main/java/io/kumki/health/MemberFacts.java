@@ -34,7 +34,7 @@ public record MemberFacts(
         findings = List.copyOf(findings);
     }
 
-    /** Of a member whose agent doesn't report them. */
+    /** The facts of a member whose agent doesn't report them. */
     public static MemberFacts missing(String why, ServerFacts server) {
         return new MemberFacts(
                 server,

@@ -45,7 +45,7 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
                 .toList();
     }
 
-    /** Of the oldest test behind a "yes". All other evidence was gathered just now. */
+    /** The age of the oldest test behind a "yes". All other evidence was gathered just now. */
     Duration age(Question question) {
         Question tested = question == Question.site_loss ? Question.failover : question;
         return reports.stream()
@@ -162,7 +162,10 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
                         test.kind() == failed.kind() && test.subject().equals(failed.subject()));
     }
 
-    /** Then it doesn't matter which of them the databases use. */
+    /**
+     * If the standby has all the leader's libraries, it doesn't matter which of them the databases
+     * use.
+     */
     private boolean hasLeadersLibraries(Report standby) {
         List<String> its = own(standby).map(OwnEvidence::libraries).orElse(List.of());
         return leader().flatMap(this::own)

@@ -5,7 +5,7 @@ public enum Question {
     write("Can clients write?"),
     failover("Would we survive the loss of the primary now?"),
     restore("Could we restore, and to when?"),
-    /** Its answer is never better than that to {@link #failover}. */
+    /** The answer is never better than that to {@link #failover}. */
     site_loss("Would we survive the loss of a site?");
 
     /** Worst first. */
@@ -29,7 +29,7 @@ public enum Question {
         this.text = text;
     }
 
-    /** Those that apply with and without sites. */
+    /** The questions that apply with and without sites. */
     static Question[] general() {
         return new Question[] {write, failover, restore};
     }

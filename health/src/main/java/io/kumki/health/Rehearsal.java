@@ -113,7 +113,7 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
                 .or(() -> synchronous() ? barredBySyncKey(standby) : Optional.empty());
     }
 
-    /** Such a member doesn't win, and no standby defers to it. */
+    /** An excluded member doesn't win, and no standby defers to it. */
     private Optional<String> excluded(Report standby) {
         return unfit(standby)
                 .or(() -> standby.text("unable"))
@@ -121,7 +121,7 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
                 .or(() -> barredByCluster(standby));
     }
 
-    /** Such a member neither wins nor votes. */
+    /** An unfit member neither wins nor votes. */
     private static Optional<String> unfit(Report standby) {
         if (standby.failure().isPresent()) {
             return Optional.of("its agent doesn't answer");

@@ -28,7 +28,7 @@ public record Report(
         Duration clockOffset,
         Optional<Instant> certificateEnd) {
 
-    /** Of a member that gave no usable answer. */
+    /** The report of a member that gave no usable answer. */
     public static Report failed(Member member, String why) {
         return new Report(
                 member,

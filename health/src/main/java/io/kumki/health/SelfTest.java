@@ -61,7 +61,7 @@ public record SelfTest(
         }
     }
 
-    /** Of a run that has just ended. */
+    /** The result of a run that has just ended. */
     public static SelfTest ended(Kind kind, String subject, Optional<String> failure) {
         return new SelfTest(kind, subject, Optional.of(Duration.ZERO), failure, Duration.ZERO);
     }

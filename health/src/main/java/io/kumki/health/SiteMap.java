@@ -33,7 +33,7 @@ public record SiteMap(
         return places().findAny().isPresent();
     }
 
-    /** Those of all members and of etcd's voters. */
+    /** The sites of all members and of etcd's voters. */
     public SortedSet<Site> sites() {
         return Stream.concat(
                         places().map(Place::site),
@@ -41,7 +41,7 @@ public record SiteMap(
                 .collect(Collectors.toCollection(TreeSet::new));
     }
 
-    /** Of a member of this group. */
+    /** The site of a member of this group. */
     public Optional<Site> siteOf(MemberName name) {
         return view.member(name).isPresent()
                 ? view.siteOf(name)
@@ -94,7 +94,7 @@ public record SiteMap(
         return List.copyOf(roster.vanished(view.members().keySet()).keySet());
     }
 
-    /** Those whose addresses may place an etcd server. None if every server has its site. */
+    /** The hosts whose addresses may place an etcd server. None if every server has its site. */
     List<String> hostsToLookUp() {
         List<EtcdMember> open = inUse() ? votersWithoutSite() : List.of();
         return open.isEmpty()

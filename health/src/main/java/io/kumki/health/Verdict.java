@@ -190,7 +190,7 @@ public record Verdict(
                 .orElseThrow();
     }
 
-    /** Those to show to a person. A cluster without sites has three. */
+    /** The questions to show to a person. A cluster without sites has three. */
     public List<Question> questions() {
         return List.of(hasSites() ? Question.values() : Question.general());
     }

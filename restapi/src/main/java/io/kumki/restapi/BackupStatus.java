@@ -27,7 +27,7 @@ public record BackupStatus(
         Optional<Duration> interval,
         VerificationStatus verification) {
 
-    /** Of a member on duty that verifies nothing. */
+    /** The status of a member on duty that verifies nothing. */
     public BackupStatus(
             Instant time,
             Optional<Instant> lastSuccess,

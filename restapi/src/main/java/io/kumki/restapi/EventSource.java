@@ -30,10 +30,10 @@ public interface EventSource {
 
     /** Where a subscriber resumes. */
     sealed interface Position {
-        /** It resumes after the last event that it received. */
+        /** The client resumes after the last event that it received. */
         record After(long number) implements Position {}
 
-        /** It can't resume, and needs the full state. */
+        /** The client can't resume, and needs the full state. */
         record Lost(String reason) implements Position {}
     }
 }

@@ -14,7 +14,7 @@ public interface Transactions {
     List<Session> endedWithin(Duration time);
 
     /**
-     * Its statement is left out, because it may contain secrets.
+     * A session's statement is left out, because it may contain secrets.
      *
      * @param seconds the age of its transaction
      */

@@ -21,7 +21,7 @@ public record FromBackup(
 
     /** What the new cluster is to its source. */
     public enum Mode {
-        /** It replaces the source, and continues its stanza. */
+        /** The new cluster replaces the source, and continues its stanza. */
         RECOVERY,
         /** It runs beside the source. */
         CLONE

@@ -34,7 +34,9 @@ public final class LogOutput {
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss,SSS", Locale.ROOT)
                     .withZone(ZoneId.systemDefault());
 
-    /** Their INFO is noise, and an outage of etcd is reported by our own adapter. */
+    /**
+     * These libraries log only noise at INFO, and an outage of etcd is reported by our own adapter.
+     */
     private static final String[] QUIET = {"io.grpc", "io.netty", "io.vertx", "io.etcd"};
 
     // held, because java.util.logging drops unreferenced loggers

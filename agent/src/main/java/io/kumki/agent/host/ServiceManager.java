@@ -97,7 +97,7 @@ public final class ServiceManager {
         send("RELOADING=1\nMONOTONIC_USEC=" + BootTime.monotonicNanos() / NANOS_A_MICROSECOND);
     }
 
-    /** It was read, or refused. */
+    /** Tells systemd that the configuration was read, or refused. */
     public void reloaded() {
         reloads = false;
         if (ready) {

@@ -22,7 +22,7 @@ import java.util.Locale;
  */
 final class DeadlineFile {
 
-    /** The same in {@code guard/lease-guard.c}. */
+    /** The size of a slot in bytes, which must match {@code guard/lease-guard.c}. */
     static final int SLOT = 80;
 
     private static final int SLOTS = 2;

@@ -29,7 +29,7 @@ public final class LeaseGuard implements Guard {
 
     private static final Duration BETWEEN_STARTS = Duration.ofSeconds(1);
 
-    /** So much of the lease is left for stopping the server. */
+    /** At most this much of the lease is left for stopping the server. */
     private static final Duration LONGEST_MARGIN = Duration.ofSeconds(1);
 
     private final boolean required;
@@ -193,7 +193,10 @@ public final class LeaseGuard implements Guard {
         }
     }
 
-    /** It detaches itself and outlives this process; a second one of a directory ends at once. */
+    /**
+     * The guard detaches itself and outlives this process; a second one of a directory ends at
+     * once.
+     */
     private void start() {
         if (started && !warned) {
             warned = true;

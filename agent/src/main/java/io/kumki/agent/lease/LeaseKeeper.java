@@ -29,7 +29,9 @@ public final class LeaseKeeper {
      */
     private static final int MARGIN_PART = 50;
 
-    /** Of a lease of another length the leader key is moved away within a turn. */
+    /**
+     * A few are enough, because the leader key leaves a lease of another length within one turn.
+     */
     private static final int REMEMBERED = 8;
 
     private final ClusterStore store;

@@ -69,7 +69,7 @@ final class ActionPerformer {
     sealed interface Outcome {
         record Done() implements Outcome {}
 
-        /** Its condition didn't hold, or it couldn't begin. */
+        /** The action's condition didn't hold, or it couldn't begin. */
         record Refused(String why) implements Outcome {}
 
         /** The store fell silent: it may have been done. */

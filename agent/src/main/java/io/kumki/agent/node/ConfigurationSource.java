@@ -50,7 +50,7 @@ public interface ConfigurationSource {
         return List.of();
     }
 
-    /** Those of the {@link #parameterProblems} that say that a value isn't in force. */
+    /** The {@link #parameterProblems} that say that a value isn't in force. */
     default List<String> rejectedParameters() {
         return List.of();
     }

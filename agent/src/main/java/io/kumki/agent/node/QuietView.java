@@ -32,7 +32,10 @@ final class QuietView {
         readNanos = OptionalLong.empty();
     }
 
-    /** It was answered. What happened meanwhile may not be in the answer: then it doesn't count. */
+    /**
+     * etcd has answered the read. The answer doesn't count if something has happened meanwhile,
+     * because it may lack that change.
+     */
     void answered() {
         readNanos = askedNanos;
     }

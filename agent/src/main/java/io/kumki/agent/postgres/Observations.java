@@ -15,8 +15,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Observes the server within the loop's time, even if its disk hangs. Each of three ways needs less
- * than the one before: a query and files, only files, and only {@code /proc}. A way whose calls
+ * Observes the server within the loop's time, even if its disk hangs. There are three depths of
+ * observation: with a query, with files alone, and with {@code /proc} alone. A depth whose calls
  * hang is skipped, so that threads don't pile up. Thread-safe.
  */
 final class Observations {
@@ -32,21 +32,21 @@ final class Observations {
 
     private final LongSupplier clock;
     private volatile OptionalLong lateAnswerNanos = OptionalLong.empty();
-    private final Way whole;
-    private final Way withoutQuery;
+    private final Depth withQuery;
+    private final Depth withoutQuery;
     private final BooleanSupplier noProcessCanRun;
     private final Executor threads;
     private volatile Optional<LocalServer> last = Optional.empty();
 
     Observations(
-            Callable<LocalServer> whole,
+            Callable<LocalServer> withQuery,
             Callable<LocalServer> withoutQuery,
             BooleanSupplier noProcessCanRun,
             Executor threads,
             LongSupplier clock) {
         this.clock = clock;
-        this.whole = new Way(() -> notingLateAnswer(whole), HANGS_AFTER, clock);
-        this.withoutQuery = new Way(withoutQuery, LIMIT, clock);
+        this.withQuery = new Depth(() -> notingLateAnswer(withQuery), HANGS_AFTER, clock);
+        this.withoutQuery = new Depth(withoutQuery, LIMIT, clock);
         this.noProcessCanRun = noProcessCanRun;
         this.threads = threads;
     }
@@ -54,13 +54,14 @@ final class Observations {
     /** May never complete, if it is the first to find that the disk hangs. */
     CompletableFuture<LocalServer> next() {
         CompletableFuture<LocalServer> seen =
-                whole.hangs()
-                        ? lesser()
-                        : whole.call()
+                withQuery.hangs()
+                        ? fallBack()
+                        : withQuery
+                                .call()
                                 .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
                                 .exceptionallyCompose(failure ->
                                         failure instanceof TimeoutException
-                                                ? lesser()
+                                                ? fallBack()
                                                 : CompletableFuture.failedFuture(failure));
         return seen.thenApply(server -> {
             last = Optional.of(server);
@@ -78,7 +79,7 @@ final class Observations {
         return seen;
     }
 
-    private CompletableFuture<LocalServer> lesser() {
+    private CompletableFuture<LocalServer> fallBack() {
         return withoutQuery.hangs()
                 ? start(this::withoutDisk)
                 : withoutQuery
@@ -105,16 +106,16 @@ final class Observations {
         return new Background(threads).call(look).toCompletionStage().toCompletableFuture();
     }
 
-    private final class Way {
+    private final class Depth {
         private final Callable<LocalServer> look;
         private final HangingCalls calls;
 
-        Way(Callable<LocalServer> look, Duration patience, LongSupplier clock) {
+        Depth(Callable<LocalServer> look, Duration patience, LongSupplier clock) {
             this.look = look;
             this.calls = new HangingCalls(patience, clock);
         }
 
-        /** Sometimes tries the way again beside the loop, only to find out whether it ends. */
+        /** Sometimes tries this depth again beside the loop, only to find out whether it ends. */
         boolean hangs() {
             boolean hangs = calls.hang();
             if (hangs && calls.takeTry()) {

@@ -238,7 +238,7 @@ public interface PostgresServer {
         return List.of();
     }
 
-    /** Those of the {@link #parameterProblems} that say that a value isn't in force. */
+    /** The {@link #parameterProblems} that say that a value isn't in force. */
     default List<String> rejectedParameters() {
         return List.of();
     }

@@ -58,7 +58,10 @@ public record ClusterClaim(PostgresConfig postgres) {
         }
     }
 
-    /** It has the file of its source, as the base backup of a standby cluster does. */
+    /**
+     * A copy that has never run has the file of its source, as the base backup of a standby cluster
+     * does.
+     */
     private boolean isUnusedCopy() throws IOException {
         Path dataDir = postgres.files().dataDir();
         return DataDirectories.backupLabel(dataDir)

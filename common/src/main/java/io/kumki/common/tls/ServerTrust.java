@@ -30,7 +30,7 @@ final class ServerTrust {
 
     private ServerTrust() {}
 
-    /** Those of the authorities that the JDK brings along. */
+    /** Trusts the authorities that come with the JDK. */
     static TrustManager[] system() throws GeneralSecurityException {
         TrustManagerFactory managers =
                 TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
@@ -44,8 +44,8 @@ final class ServerTrust {
     }
 
     /**
-     * Those signed by one of the authorities; checked against the revocation lists if there are
-     * any.
+     * Trusts the certificates that one of the authorities has signed. They are checked against the
+     * revocation lists if there are any.
      */
     static TrustManager[] verified(
             List<X509Certificate> authorities, Optional<Path> crl, Optional<Path> crlDirectory)

@@ -209,12 +209,14 @@ public record Form(
                                         WRONG_VALUE));
     }
 
-    /** The same strictly, but a node runs with anything, with a warning where it is read. */
+    /** The strict check stays, but a node runs with anything, with a warning where it is read. */
     Form runsWithAnything() {
         return new Form(expected, SCALAR.usable, strict);
     }
 
-    /** The same strictly, but a node runs with a number out of range: members take the nearest. */
+    /**
+     * The strict check stays, but a node runs with a number out of range: members take the nearest.
+     */
     Form runsWithAnyNumber() {
         return new Form(
                 expected,

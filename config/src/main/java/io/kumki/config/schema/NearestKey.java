@@ -26,7 +26,7 @@ final class NearestKey {
                     Set.of("user", "username"),
                     Set.of("host", "hosts", "endpoints"));
 
-    /** Their keys have no effect, so nothing is sent there. */
+    /** The keys of these stores have no effect, so they are never suggested. */
     private static final Set<String> OTHER_STORES =
             Set.of("etcd", "consul", "zookeeper", "exhibitor", "kubernetes", "raft");
 

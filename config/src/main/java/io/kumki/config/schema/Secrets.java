@@ -21,7 +21,9 @@ public final class Secrets {
                     .map(Setting::name)
                     .collect(Collectors.toUnmodifiableSet());
 
-    /** These hold a user and a password. A plain value in their place may be the password. */
+    /**
+     * These sections hold a user and a password. A plain value in their place may be the password.
+     */
     private static final Set<String> SECTIONS =
             Set.of("authentication", "superuser", "replication", "rewind");
 

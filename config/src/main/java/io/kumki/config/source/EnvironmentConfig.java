@@ -73,7 +73,7 @@ public record EnvironmentConfig(
                 List.copyOf(reader.warnings));
     }
 
-    /** These restrict access, so an invalid value is an error instead of a warning. */
+    /** These variables restrict access, so an invalid value is an error instead of a warning. */
     private static final Set<String> GUARDS =
             Set.of("RESTAPI_ALLOWLIST", "RESTAPI_ALLOWLIST_INCLUDE_MEMBERS");
 

@@ -36,7 +36,7 @@ public final class ClusterDumps {
     private final Session session;
     private final ClusterView view;
 
-    /** Those with dumps. The leader is first, because it loads without the network. */
+    /** The members with dumps. The leader is first, because it loads without the network. */
     private final List<Report> members;
 
     private boolean complete = true;

@@ -36,7 +36,7 @@ public record Decisions(Session session, OutputFormat format, int number, boolea
                     Column.left("Outcome"),
                     Column.right("Repeated"));
 
-    /** These only wait for an operation, whose start and end have their own lines. */
+    /** These rules only wait for an operation, whose start and end have their own lines. */
     private static final Set<String> ONLY_WAITING =
             Set.of("operation.under-way", "bootstrap.under-way", "bootstrap.finishing");
 

@@ -161,7 +161,10 @@ public final class Arrival {
                         view.members().keySet());
     }
 
-    /** Otherwise the cluster would report a replaced machine as missing. */
+    /**
+     * Removes retired members from the roster. Otherwise the cluster would report a replaced
+     * machine as missing.
+     */
     private void forgetRetired(ClusterAccess cluster) {
         Layout layout = bundle.cluster().layout();
         Set<MemberName> retired = new TreeSet<>();

@@ -18,7 +18,7 @@ public sealed interface MachineBundle permits Bundle, WitnessBundle {
     /** The certificates and keys, by the names of their files. */
     SortedMap<String, String> tlsFiles();
 
-    /** Those whose dates may differ. */
+    /** The certificates whose dates may differ. */
     List<Credentials> certificates();
 
     /** When the first of its certificates ends. */

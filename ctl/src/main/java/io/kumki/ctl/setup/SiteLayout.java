@@ -53,7 +53,7 @@ public final class SiteLayout {
         return machines.stream().flatMap(machine -> machine.site().stream()).distinct().toList();
     }
 
-    /** Those of the machines that are in the same site as the first one. */
+    /** The machines that are in the same site as the first one. */
     static List<Machine> beside(Machine one, List<Machine> machines) {
         return machines.stream().filter(machine -> machine.site().equals(one.site())).toList();
     }

@@ -27,7 +27,7 @@ public final class Login {
     private static final String CONNECT_SECONDS = "5";
     private static final String INVALID_PASSWORD = "28P01";
 
-    /** It includes TLS and SCRAM in a JVM that has just started, perhaps on a busy machine. */
+    /** A login includes TLS and SCRAM in a JVM that has just started, perhaps on a busy machine. */
     private static final String LOGIN_SECONDS = "15";
 
     /** The SQL states of the network, the access rules, the database and the server's limits. */

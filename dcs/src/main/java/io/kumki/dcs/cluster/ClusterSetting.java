@@ -152,7 +152,7 @@ public enum ClusterSetting {
         return validation;
     }
 
-    /** Its sentence in the manual; empty for a section whose keys have their own. */
+    /** The setting's sentence in the manual; empty for a section whose keys have their own. */
     public String meaning() {
         return meaning;
     }

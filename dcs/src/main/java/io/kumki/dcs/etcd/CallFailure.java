@@ -55,7 +55,7 @@ record CallFailure(Kind kind, String text) {
         return kind == Kind.REFUSED && text.contains(LEASE_NOT_FOUND);
     }
 
-    /** It timed out before it was connected, so an earlier error is more informative. */
+    /** The call timed out before it was connected, so an earlier error is more informative. */
     boolean ranOutOfTime() {
         return kind == Kind.NOT_APPLIED && text.startsWith(Status.Code.DEADLINE_EXCEEDED.name());
     }

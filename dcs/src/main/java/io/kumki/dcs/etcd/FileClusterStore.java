@@ -56,7 +56,7 @@ public final class FileClusterStore extends KeyValueStore {
     /** How soon another process's write, or the end of a lease, is noticed. */
     private static final Duration POLL = Duration.ofMillis(500);
 
-    /** These don't depend on the member's name, which changes with the container. */
+    /** These keys don't depend on the member's name, which changes with the container. */
     private static final List<String> LASTING =
             List.of(
                     "initialize",

@@ -12,7 +12,7 @@ public final class TagSize {
     private static final int MAX_TAGS = 100;
     private static final int MAX_CHARACTERS = 4096;
 
-    /** These steer the cluster, so they don't count and are never dropped. */
+    /** These tags steer the cluster, so they don't count and are never dropped. */
     public static final Set<String> BUILT_IN =
             Set.of(
                     "nofailover",

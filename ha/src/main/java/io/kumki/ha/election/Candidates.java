@@ -40,8 +40,8 @@ public final class Candidates {
     }
 
     /**
-     * The same for a failover by hand while no leader's server answers: then the operator decides
-     * what is lost.
+     * Why a member can't take over in a manual failover, while no leader's server answers. In that
+     * case, the operator decides what is lost.
      */
     public static Optional<String> refusalByHand(PeerAnswer answer) {
         return switch (answer) {

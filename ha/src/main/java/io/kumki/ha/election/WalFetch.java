@@ -37,7 +37,7 @@ final class WalFetch {
     /** A stream that brings nothing for this long is given up. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);
 
-    /** The same for a standby that was restarted, and so replays its older WAL first. */
+    /** How long to wait for a standby that was restarted, and so replays its older WAL first. */
     private static final Duration PATIENCE_AFTER_RESTART = Duration.ofSeconds(60);
 
     private static final Duration AGAIN = Duration.ofMillis(25);

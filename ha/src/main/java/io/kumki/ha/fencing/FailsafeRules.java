@@ -87,7 +87,8 @@ public final class FailsafeRules {
     }
 
     /**
-     * Also members that the key doesn't list yet, because a write that adds them may still arrive.
+     * The members to call. They include members that the key doesn't list yet, because a write that
+     * adds them may still arrive.
      */
     private static SortedMap<MemberName, String> others(Situation s) {
         SortedMap<MemberName, String> others = members(s);

@@ -157,8 +157,8 @@ public final class TimelineCheck {
     }
 
     /**
-     * Such a server has confirmed no commit of a later leader. Replaying a test restore's timeline
-     * would discard its last commits.
+     * A server that last ran as a primary has confirmed no commit of a later leader. Replaying a
+     * test restore's timeline would discard its last commits.
      */
     private static boolean lastRanAsPrimary(Situation s) {
         return s.server()
@@ -293,7 +293,10 @@ public final class TimelineCheck {
                 && s.timeline() != s.memory().history().timelines().stray();
     }
 
-    /** It answers as a standby on an earlier timeline, so it didn't begin the local one. */
+    /**
+     * Whether the last leader answers as a standby on an earlier timeline, so it didn't begin the
+     * local one.
+     */
     private static boolean lastLeaderIsBehind(Situation s) {
         return lastLeadersAnswer(s)
                 .filter(now -> !now.primary())

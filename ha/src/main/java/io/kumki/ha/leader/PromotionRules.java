@@ -59,7 +59,9 @@ public final class PromotionRules {
         return !s.yieldIsOver() ? Optional.of(givesUpAfterFailure(s)) : Optional.empty();
     }
 
-    /** Also for a server that is stopped: the others needn't wait until it runs again. */
+    /**
+     * This also applies to a stopped server, so that the others needn't wait until it runs again.
+     */
     public static Decision givesUpAfterFailure(Situation s) {
         return givesBothKeysBack(
                 s,

@@ -19,7 +19,8 @@ public final class Stalls {
     private static final Duration PATIENCE = Duration.ofSeconds(5);
 
     /**
-     * With {@code fast_failover}. It is also the shortest limit for a server that may only be busy.
+     * The limit with {@code fast_failover}. It is also the shortest limit for a server that may
+     * only be busy.
      */
     private static final Duration SHORT_LIMIT = Duration.ofSeconds(10);
 

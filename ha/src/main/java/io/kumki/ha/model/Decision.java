@@ -42,7 +42,7 @@ public record Decision(
 
     /** When to turn again; any event may come earlier. */
     public sealed interface Next {
-        /** After {@code loop_wait}. */
+        /** The next turn begins after {@code loop_wait}. */
         record LoopWait() implements Next {}
 
         /** At once, because the actions changed the facts. */

@@ -3,17 +3,18 @@ package io.kumki.ha.model;
 /** Whether the local WAL is a prefix of the leader's. */
 public sealed interface Divergence {
 
-    /** It is: the server may follow unchanged. */
+    /** The local WAL is part of the leader's history, so the server may follow unchanged. */
     record None(String reason) implements Divergence {}
 
     /**
-     * It is, but neither the leader nor the archive has the next WAL, so the standby can't
-     * continue.
+     * The local WAL is part of the leader's history, but neither the leader nor the archive has the
+     * next WAL, so the standby can't continue.
      */
     record Stranded(String reason) implements Divergence {}
 
     /**
-     * It isn't: the server must be rewound or cloned before it may follow.
+     * The local WAL has left the leader's history, so the server must be rewound or cloned before
+     * it may follow.
      *
      * @param unnoticed PostgreSQL wouldn't detect it, because it compares only timeline numbers and
      *     positions. Streaming would overwrite the local WAL and hide the divergence

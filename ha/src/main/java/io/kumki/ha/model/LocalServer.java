@@ -64,12 +64,12 @@ public record LocalServer(
                 false);
     }
 
-    /** The same, which answered with an error. */
+    /** A copy for a server that answered with an error. */
     public LocalServer refusing() {
         return withRefuses(true);
     }
 
-    /** The same, which was asked for a promotion. */
+    /** A copy for a server that was asked for a promotion. */
     public LocalServer askedForPromotion() {
         return withPromotionAsked(true);
     }
@@ -104,7 +104,7 @@ public record LocalServer(
         /** Missing or empty. */
         record Empty() implements DataDirectory {}
 
-        /** It is unreadable or isn't a data directory. It is never overwritten. */
+        /** The directory is unreadable or isn't a data directory. It is never overwritten. */
         record Unreadable(String why) implements DataDirectory {}
 
         /** Work has begun in it and not ended: it must never be started. */
@@ -182,7 +182,7 @@ public record LocalServer(
                     false);
         }
 
-        /** The same, a backup that was restored by hand. */
+        /** A copy for a backup that was restored by hand. */
         public ControlData asRestored() {
             return withRestored(true);
         }
@@ -205,7 +205,7 @@ public record LocalServer(
             return withDemoted(true);
         }
 
-        /** The same without a recovery configuration. */
+        /** A copy without a recovery configuration. */
         ControlData asPrimary() {
             return withStandbySignal(false).withAlone(false).withRestored(false).withDemoted(false);
         }
@@ -232,7 +232,7 @@ public record LocalServer(
     public sealed interface Answer {
         ServerInfo info();
 
-        /** Not in recovery. {@code flushedLsn} is the end of what is safe on disk. */
+        /** The server isn't in recovery. {@code flushedLsn} is the end of what is safe on disk. */
         record Primary(ServerInfo info, int timeline, Lsn flushedLsn, List<Slot> slots)
                 implements Answer {
             public Primary {
@@ -241,7 +241,7 @@ public record LocalServer(
         }
 
         /**
-         * In recovery.
+         * The server is in recovery.
          *
          * @param timeline the timeline it replays, 0 if not known
          * @param receivedLsn larger of received and written position; zero if nothing was received
@@ -409,7 +409,7 @@ public record LocalServer(
             return state.equals("streaming");
         }
 
-        /** Also while the standby is still catching up. */
+        /** This is also true while the standby is still catching up. */
         public boolean sendsWal() {
             return streams() || state.equals("catchup");
         }
@@ -440,7 +440,9 @@ public record LocalServer(
         /** The slot's part in PostgreSQL's own synchronisation of slots, since version 17. */
         public enum Sync {
             NONE,
-            /** It has the {@code failover} option, on a server that doesn't synchronise slots. */
+            /**
+             * The slot has the {@code failover} option, on a server that doesn't synchronise slots.
+             */
             FAILOVER,
             /** PostgreSQL's copy on a standby. */
             SYNCED,

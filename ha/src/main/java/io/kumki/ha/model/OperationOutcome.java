@@ -8,7 +8,10 @@ public sealed interface OperationOutcome {
 
     record Cancelled() implements OperationOutcome {}
 
-    /** It could not be tried now (its source is away); nothing was changed, try again. */
+    /**
+     * The operation couldn't begin, because its source is unreachable. Nothing was changed, so it
+     * can be repeated.
+     */
     record Postponed(String reason) implements OperationOutcome {}
 
     record StillStarting() implements OperationOutcome {}

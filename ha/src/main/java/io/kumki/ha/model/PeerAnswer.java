@@ -14,7 +14,7 @@ import java.util.TreeSet;
 public sealed interface PeerAnswer {
 
     /**
-     * It answered with positions.
+     * The member answered with positions.
      *
      * @param primary it isn't in recovery
      * @param position larger of received and replayed; zero for a primary
@@ -103,23 +103,23 @@ public sealed interface PeerAnswer {
                     Optional.empty());
         }
 
-        /** The same, impaired by this. */
+        /** A copy for a member that is impaired for this reason. */
         public Reached impairedBy(String why) {
             return withImpaired(Optional.of(why));
         }
 
-        /** The same, which can't lead for this reason. */
+        /** A copy for a member that can't lead for this reason. */
         public Reached unableTo(String why) {
             return withUnable(Optional.of(why));
         }
 
-        /** The same on a timeline that isn't the cluster's, for this reason. */
+        /** A copy for a member on a timeline that isn't the cluster's, for this reason. */
         public Reached onForeignTimeline(String why) {
             return withForeignTimeline(Optional.of(why));
         }
     }
 
-    /** It answered, but its server gave no position: it can't take over. */
+    /** The member answered, but its server gave no position, so it can't take over. */
     record NoPosition(ServerState state, ServerRole role) implements PeerAnswer {}
 
     record Unreachable(String why) implements PeerAnswer {}

@@ -10,7 +10,7 @@ public sealed interface PermanentSlot {
         STANDBY_CLUSTER
     }
 
-    /** For a consumer that isn't a member. */
+    /** A slot for a consumer that isn't a member. */
     record Physical(Where where) implements PermanentSlot {}
 
     /** A stream of changes of one database. */

@@ -16,7 +16,7 @@ public sealed interface RemoteFit {
      */
     record Loses(Lsn from, long bytes) implements RemoteFit {}
 
-    /** It can't be followed. */
+    /** The remote can't be followed. */
     record Impossible(String reason) implements RemoteFit {}
 
     /** The local server doesn't answer, so nothing can be compared, and nothing would stop. */

@@ -12,7 +12,7 @@ public record Stall(Cause cause, String text, Duration age) {
 
     /** Why it can't. */
     public enum Cause {
-        /** It answers no query. */
+        /** The server answers no query. */
         SILENT,
         /** A process waits for the disk, and nothing advances. */
         DISK_HANGS,

@@ -44,8 +44,8 @@ public final class RejoinRules {
     private static final Duration STALL_BEFORE_RESTART = Duration.ofSeconds(30);
 
     /**
-     * The same if the leader is on a later timeline. A server that was started on a fixed timeline
-     * can't follow it ({@link TimelineCheck#start}).
+     * How long replay may stand still if the leader is on a later timeline. A server that was
+     * started on a fixed timeline can't follow it ({@link TimelineCheck#start}).
      */
     private static final Duration STALL_BEFORE_NEXT_TIMELINE = Duration.ofSeconds(10);
 

@@ -29,7 +29,7 @@ public final class StandstillCheck {
                                                 s.nowNanos())));
     }
 
-    /** Its duration; empty as soon as the server shows another position. */
+    /** How long the standstill has lasted; empty as soon as the server shows another position. */
     public static Optional<Duration> lasting(Situation s) {
         return lacking(s)
                 .flatMap(standby ->

@@ -77,7 +77,7 @@ record SyncDemand(Kind kind, int count, SortedSet<String> names, boolean wildcar
         return wildcard || count > 0;
     }
 
-    /** In the parameter's syntax. The server gets {@link #textAmong}. */
+    /** The demand in the parameter's syntax. The server gets {@link #textAmong}. */
     String text() {
         if (!active()) {
             return "";

@@ -232,7 +232,10 @@ public final class SyncStandbys {
         return number ? Optional.of(host) : Optional.empty();
     }
 
-    /** It should stream from another eligible one: here it is only for the time being. */
+    /**
+     * Whether the member should stream from another eligible standby, and is connected here only
+     * temporarily.
+     */
     private static boolean cascades(Member member, List<Candidate> connected) {
         return member.tags()
                 .replicatefrom()

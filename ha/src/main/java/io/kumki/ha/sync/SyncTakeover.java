@@ -126,7 +126,7 @@ public final class SyncTakeover {
         return steps;
     }
 
-    /** It names this member as the leader, and no other member. */
+    /** Whether the key {@code sync} names this member as the leader, and no other member. */
     static boolean onlyMine(Situation s, SyncState sync) {
         return sync.leader().filter(s.me()::equals).isPresent()
                 && sync.standbys().isEmpty()

@@ -18,7 +18,7 @@ public final class UpgradeValues {
     public static final String OLD_TIMELINE = "old_timeline";
     public static final String OLD_CHECKPOINT = "old_checkpoint";
 
-    /** By the leader's job {@link UpgradeJob#CONVERT}. */
+    /** The leader's job {@link UpgradeJob#CONVERT} writes the following values. */
     public static final String FROM = "from";
 
     public static final String NEW_IDENTIFIER = "new_identifier";

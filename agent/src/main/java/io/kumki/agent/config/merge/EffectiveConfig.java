@@ -60,7 +60,7 @@ public record EffectiveConfig(
         return findings.stream().map(ConfigWarning::text).toList();
     }
 
-    /** Those of the warnings that are about server parameters or {@code pg_hba}. */
+    /** The warnings that are about server parameters or {@code pg_hba}. */
     public List<String> parameterProblems() {
         return findings.stream()
                 .filter(warning -> !(warning instanceof ConfigWarning.General))
@@ -68,7 +68,7 @@ public record EffectiveConfig(
                 .toList();
     }
 
-    /** Those of the warnings that say that a server parameter's value isn't in force. */
+    /** The warnings that say that a server parameter's value isn't in force. */
     public List<String> rejectedParameters() {
         return findings.stream()
                 .filter(ConfigWarning.Parameter.class::isInstance)

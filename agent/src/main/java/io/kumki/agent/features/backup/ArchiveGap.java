@@ -32,7 +32,7 @@ final class ArchiveGap {
         return after(tool, stanza, backup);
     }
 
-    /** The same after this entry of the stanza's backups. */
+    /** The first missing segment after this entry of the stanza's backups. */
     static Optional<String> after(PgBackRest tool, JsonNode stanza, JsonNode backup)
             throws IOException {
         JsonNode archive = archiveOf(stanza, backup);

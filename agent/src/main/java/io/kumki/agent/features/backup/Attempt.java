@@ -29,7 +29,7 @@ final class Attempt {
 
         record OnlyWatch() implements Order {}
 
-        /** For a request of an operator. */
+        /** A backup that an operator has requested. */
         record Take(BackupType type) implements Order {}
     }
 

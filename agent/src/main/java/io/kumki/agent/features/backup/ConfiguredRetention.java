@@ -14,7 +14,10 @@ record ConfiguredRetention(PgBackRest tool) {
     private static final Pattern CURRENT =
             Pattern.compile("(?m)^current:(.*(?:\\n +repo\\d+:.*)*)");
 
-    /** For the first repository only. Older versions don't show the retention of the others. */
+    /**
+     * The options cover the first repository only. Older versions don't show the retention of the
+     * others.
+     */
     List<String> expiryOptions() throws IOException {
 
         Retention own = of("backup").and(of("expire"));

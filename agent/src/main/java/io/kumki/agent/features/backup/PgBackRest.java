@@ -154,7 +154,7 @@ public record PgBackRest(
     }
 
     /**
-     * The same with other options for tablespaces. Without any, they return to their locations,
+     * Restores with other options for tablespaces. Without any, they return to their locations,
      * which must be empty.
      */
     public void restore(
@@ -204,7 +204,7 @@ public record PgBackRest(
                                                 WalSegment.historyName(timeline)))));
     }
 
-    /** Of the backup that runs on this host. Older versions report it only as text. */
+    /** The progress of the backup that runs on this host. Older versions report it only as text. */
     OptionalInt percentCopied() throws IOException {
         Matcher found = PERCENT.matcher(info("text"));
         return found.find()

@@ -78,7 +78,7 @@ final class Timetable {
         hurry();
     }
 
-    /** Of the last attempt. */
+    /** The error of the last attempt. */
     Optional<String> error() {
         return error;
     }

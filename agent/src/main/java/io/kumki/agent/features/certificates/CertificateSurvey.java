@@ -63,7 +63,10 @@ final class CertificateSurvey {
         return new CertificateReport(found.stream().distinct().toList(), problems);
     }
 
-    /** It only switches encryption on. It has expired from the start, so no client checks it. */
+    /**
+     * The certificate that Citus makes only switches encryption on. It has expired from the start,
+     * so no client checks it.
+     */
     private static boolean madeByCitus(CertificateInUse certificate) {
         return certificate.subject().equals("CN=citus-auto-ssl")
                 && certificate.issuer().equals(certificate.subject());

@@ -84,7 +84,10 @@ record LeaderTakeover(Situation election, Optional<Leadership.Held> former, bool
                 && resignation.lastLsn().filter(last -> published().compareTo(last) > 0).isEmpty();
     }
 
-    /** It names the last known leader, but can't rule out a later one that published nothing. */
+    /**
+     * Such a resignation names the last known leader, but can't rule out a later one that published
+     * nothing.
+     */
     private boolean precededThisAgent(LeaderChanges.Resignation resignation) {
         return former.isEmpty() && resignation.lastLsn().equals(Optional.of(published()));
     }

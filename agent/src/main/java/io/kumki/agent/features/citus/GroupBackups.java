@@ -26,7 +26,7 @@ public record GroupBackups(
     /** pgBackRest records the end of a backup in whole seconds. */
     private static final Duration ROUNDING = Duration.ofSeconds(2);
 
-    /** Those of the groups in which no member reports a backup. */
+    /** The groups in which no member reports a backup. */
     public Future<List<Integer>> lacking(List<Integer> groups) {
         return store.readGroupMembers()
                 .compose(views -> {

@@ -133,7 +133,7 @@ final class GroupInspection implements AutoCloseable {
         }
     }
 
-    /** After {@link #visit}. */
+    /** Call this after {@link #visit}. */
     void endOrphans(SortedMap<Integer, ClusterView> groups) {
         try {
             new OrphanedSessions(database, rows, groups).end(primaries);

@@ -25,7 +25,9 @@ record NodeRow(
 
     /** The node's copy of the Citus metadata. */
     enum Metadata {
-        /** It gets none: it is a secondary, or an operator disabled it or its metadata. */
+        /**
+         * The node gets no metadata: it is a secondary, or an operator disabled it or its metadata.
+         */
         NONE,
         /** Citus has yet to send it the last change. */
         BEHIND,

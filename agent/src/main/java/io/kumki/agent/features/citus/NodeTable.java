@@ -55,8 +55,8 @@ final class NodeTable implements AutoCloseable {
     private static final String DEADLOCK = "40P01";
 
     /**
-     * For work that can wait. Adding a worker takes longer, because it copies the metadata of all
-     * shards.
+     * The time limit for work that can wait. Adding a worker takes longer, because it copies the
+     * metadata of all shards.
      */
     private static final Duration ROUTINE_LIMIT = Duration.ofSeconds(30);
 
@@ -109,7 +109,7 @@ final class NodeTable implements AutoCloseable {
         this.database = database;
     }
 
-    /** With the changes of the open transaction. */
+    /** The rows include the changes of the open transaction. */
     List<NodeRow> rows() throws SQLException {
         return rows(connection());
     }

@@ -135,8 +135,8 @@ final class RecoveredGroups {
     }
 
     /**
-     * Otherwise one group could return to this point again later, unnoticed. After an interruption,
-     * the remaining notes still agree.
+     * If the notes stayed, one group could return to this point again later, unnoticed. After an
+     * interruption, the remaining notes still agree.
      */
     private void removeNotes(Map<Integer, Primary> primaries) throws SQLException {
         try (Connection connection = connect(CitusNode.COORDINATOR, primaries)) {

@@ -49,7 +49,7 @@ public final class RestorePointSchedule implements Companion {
         this.points = points;
     }
 
-    /** For {@link Points#groups}. */
+    /** The result of {@link Points#groups}. */
     public static Optional<Set<Integer>> registeredGroups(CitusStatus status) {
         return status.registration()
                 .map(CitusStatus.Registration::registered)

@@ -32,7 +32,7 @@ public record RestorePoints(CitusSettings settings, PostgresConfig postgres) {
 
     private static final String UNKNOWN_DATABASE = "3D000";
 
-    /** For {@code recovery_target_name}. */
+    /** The point's name, as the value of {@code recovery_target_name}. */
     public static String name(Instant point) {
         return "kumki-" + point.toEpochMilli();
     }

@@ -29,9 +29,9 @@ final class Sessions {
             """;
 
     /**
-     * For a row of {@code pg_stat_activity}. A session that has written must be seen waiting for
-     * something that comes before a commit, because a signal during the commit's flush would end
-     * the next wait too.
+     * A condition on a row of {@code pg_stat_activity}. A session that has written must be seen
+     * waiting for something that comes before a commit, because a signal during the commit's flush
+     * would end the next wait too.
      */
     static final String NOT_COMMITTING =
             """

@@ -258,8 +258,8 @@ record DumpLoad(
     }
 
     /**
-     * They prevent the drop. Their slots at the publisher belong to the real subscriber, and must
-     * stay.
+     * Subscriptions prevent the drop of their database. Their slots at the publisher belong to the
+     * real subscriber, and must stay.
      */
     private void dropSubscriptions(Connection connection, String oid) throws SQLException {
         for (String name :
@@ -275,7 +275,8 @@ record DumpLoad(
     }
 
     /**
-     * Also those in the new database, such as an extension's workers, until it has its final name.
+     * This also ends the sessions in the new database, such as an extension's workers, until it has
+     * its final name.
      */
     private static void endSessions(Connection connection, String oid) throws SQLException {
         Sql.execute(

@@ -24,7 +24,7 @@ import java.util.List;
 record DumpServer(PostgresConfig config, PgConnections.Target target) {
     private static final Duration STATEMENT_LIMIT = Duration.ofMinutes(10);
 
-    /** Only ends a program that hangs. */
+    /** This limit only ends a program that hangs. */
     private static final Duration PROGRAM_LIMIT = Duration.ofDays(2);
 
     /** PostgreSQL 19 can't load a dump that was made without standard-conforming strings. */

@@ -33,7 +33,7 @@ final class AsynchronousCommits {
 
     private AsynchronousCommits() {}
 
-    /** On a primary in a synchronous mode. */
+    /** Call this only on a primary in a synchronous mode. */
     static List<Finding> of(Connection connection) throws SQLException {
         List<String> places = Sql.column(connection, PLACES);
         if (places.isEmpty()) {

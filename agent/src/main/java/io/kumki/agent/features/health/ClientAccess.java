@@ -21,9 +21,9 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
 
     /** How a client became known. */
     enum Source {
-        /** It has a session now. */
+        /** The client has a session now. */
         SESSION,
-        /** It had one at an earlier check. */
+        /** The client had a session at an earlier check. */
         EARLIER,
         /** The role owns the database, so it is probably the application's. */
         OWNER,
@@ -91,7 +91,7 @@ record ClientAccess(Client client, Optional<Obstacle> obstacle, Optional<Duratio
                                ORDER BY oid DESC LIMIT 100) other ON true
             """;
 
-    /** It has no row for a database or role that was dropped. */
+    /** The result has no row for a database or role that was dropped. */
     private static final String OBSTACLES =
             """
             WITH read_only AS MATERIALIZED (

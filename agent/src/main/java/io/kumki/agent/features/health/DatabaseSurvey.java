@@ -82,7 +82,7 @@ final class DatabaseSurvey {
     private final Map<String, Visit> visits = new ConcurrentSkipListMap<>();
     private final AtomicLong numbers = new AtomicLong();
 
-    /** It returns one failure for each missing library, changed collation and broken database. */
+    /** Returns one failure for each missing library, changed collation and broken database. */
     List<SelfTest> run(PostgresConfig config) throws SQLException {
         Target local = Target.local(config, "health");
         Set<String> databases;
@@ -127,7 +127,10 @@ final class DatabaseSurvey {
         return results;
     }
 
-    /** Those with a problem come too, so that a repair shows at once. */
+    /**
+     * The databases to visit now. They include those with a problem, so that a repair shows at
+     * once.
+     */
     private Set<String> due(Libraries installed) {
         List<Map.Entry<String, Visit>> oldestFirst =
                 visits.entrySet().stream()

@@ -113,7 +113,7 @@ final class Losses {
                 .toList();
     }
 
-    /** Within the single quotes of a shell. */
+    /** Quotes a name for YAML that stands within the single quotes of a shell. */
     private static String inYaml(String name) {
         return '"' + name.replace("\\", "\\\\").replace("\"", "\\\"").replace("'", "\\x27") + '"';
     }

@@ -25,7 +25,7 @@ record RepositoryTests(PgBackRest tool) {
         return List.of(SelfTest.passed(Kind.repository, ""));
     }
 
-    /** On the primary. It chooses a backup as a restore to the present would. */
+    /** Runs on the primary. It chooses a backup as a restore to the present would. */
     List<SelfTest> newestBackup(String systemIdentifier, int timeline) throws IOException {
         PostgresConfig postgres = tool.postgres();
         JsonNode stanza = tool.info();

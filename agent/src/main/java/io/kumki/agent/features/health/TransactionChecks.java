@@ -54,7 +54,7 @@ record TransactionChecks(
               FROM pg_database WHERE datconnlimit <> -2
             """;
 
-    /** On a primary. */
+    /** Call this only on a primary. */
     static TransactionChecks read(Connection connection) throws SQLException {
         int major = connection.getMetaData().getDatabaseMajorVersion();
         return Sql.rows(

@@ -65,7 +65,7 @@ final class WriteChecks {
 
     private WriteChecks() {}
 
-    /** On a primary. */
+    /** Call this only on a primary. */
     static List<Finding> of(Connection connection) throws SQLException, InterruptedException {
         List<Finding> findings = new ArrayList<>();
         for (Obstacle obstacle : OBSTACLES) {

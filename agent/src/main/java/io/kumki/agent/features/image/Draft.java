@@ -70,7 +70,7 @@ final class Draft {
         return found;
     }
 
-    /** Its value. Different values under its several names are a problem. */
+    /** The variable's value. Different values under its several names are a problem. */
     Optional<Sourced> get(Variable variable) {
         List<Sourced> found = all(variable);
         for (Sourced other : found) {

@@ -23,7 +23,7 @@ final class FirstStart {
         this.scripts = container.file("/docker-entrypoint-initdb.d");
     }
 
-    /** At least one. */
+    /** The databases to create. There is at least one. */
     List<String> databases() {
         List<String> named = draft.list(Variable.POSTGRES_DB);
         return named.isEmpty() ? List.of(Identity.superuser(draft)) : named;

@@ -83,7 +83,8 @@ record Membership(Path dataDir, Path state) {
     }
 
     /**
-     * For a running server. A backup from an init script brings that file into complete clusters.
+     * Removes the marker of an incomplete first start from a running server. A backup from an init
+     * script brings that marker into complete clusters.
      */
     void forgetFirstStart() throws IOException {
         if (!halfCreated()) {

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /** Names the volumes that are mounted where other images keep their data. */
 final class OverlookedVolumes {
 
-    /** These may also serve a tablespace, so an empty one causes only a warning. */
+    /** These mount points may also serve a tablespace, so an empty one causes only a warning. */
     private static final Pattern POSSIBLE =
             Pattern.compile(
                     "var/lib/postgresql/([\\d.]+(/(main|docker|data))?|data|pgdata)"

@@ -36,7 +36,9 @@ public final class EndpointSlices implements Companion, RoleListener {
 
     private enum Role {
         SERVES,
-        /** It leads, but its server didn't answer or is busy. That alone moves no address. */
+        /**
+         * This member leads, but its server didn't answer or is busy. That alone moves no address.
+         */
         UNCERTAIN,
         FOLLOWS,
         DOWN

@@ -39,7 +39,7 @@ record RotationJobs(PostgresConfig config) {
     private static final String REMEDY =
             ". " + ReportPhrases.NEXT_PASSWORD_DIFFERS + " on all members, and reload them";
 
-    /** On the leader. */
+    /** Runs on the leader. */
     JobResult offer() throws IOException, SQLException {
         if (config.rotatingRoles().isEmpty()) {
             return JobResult.failed(

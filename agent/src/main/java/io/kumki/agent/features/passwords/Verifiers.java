@@ -19,7 +19,7 @@ final class Verifiers {
         return role.username().orElse(System.getProperty("user.name"));
     }
 
-    /** With a random salt. */
+    /** The verifier of the role's next password, with a random salt. */
     static String ofNext(Credentials role) {
         return PasswordUtil.encodeScramSha256(next(role));
     }

@@ -8,7 +8,10 @@ import java.util.Optional;
 
 /** The function that gives PgBouncer a role's password hash, in its two places. Calls block. */
 public enum LoginFunction {
-    /** In the agent's database. The poolers of {@link OlderAgents} may call it in any database. */
+    /**
+     * The function is in the agent's database. The poolers of {@link OlderAgents} may call it in
+     * any database.
+     */
     IN_OWN_SCHEMA("kumki_pooler", "login"),
 
     /** In every database, for PgBouncer 1.18. Both pg_dump and pg_upgrade omit that schema. */
@@ -130,7 +133,7 @@ public enum LoginFunction {
         return Sql.exists(connection, "SELECT 1 FROM " + from);
     }
 
-    /** In one transaction. Each Citus group makes these objects itself. */
+    /** Runs the statements in one transaction. Each Citus group makes these objects itself. */
     static void change(Connection connection, String statements) throws SQLException {
         RoleSql.silence(connection);
         Sql.execute(

@@ -56,7 +56,7 @@ final class LoginRole {
     }
 
     /**
-     * On the primary.
+     * Runs on the primary.
      *
      * @return what is wrong in single databases
      */

@@ -136,7 +136,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
         }
     }
 
-    /** Also for a pooler that was turned off while no agent ran, in order to end it. */
+    /** This also runs for a pooler that was turned off while no agent ran, in order to end it. */
     private void open(Situation s) {
         try {
             Path directory =

@@ -36,7 +36,7 @@ final class PoolerLog {
     /** The file in memory is emptied at this size, if the disk has all of it. */
     static final int USUAL_BYTES = 1 << 20;
 
-    /** It is emptied at this size in any case. */
+    /** The log is emptied at this size in any case. */
     static final int MOST_BYTES = 4 << 20;
 
     /** The file on the disk is rotated at this size. */
@@ -147,7 +147,7 @@ final class PoolerLog {
         }
     }
 
-    /** Its last lines stay readable, because no disk may have them. */
+    /** The log's last lines stay readable, because no disk may have them. */
     private void empty() throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
             in.skipNBytes(size() - USUAL_BYTES);

@@ -86,7 +86,9 @@ final class PoolerProcess {
                 .log("started PgBouncer");
     }
 
-    /** It has no state to save, and the meaning of the other signals depends on its version. */
+    /**
+     * PgBouncer has no state to save, and the meaning of the other signals depends on its version.
+     */
     void stop() throws IOException, InterruptedException {
         if (runs()) {
             signal(SIGKILL);
@@ -144,7 +146,7 @@ final class PoolerProcess {
                 });
     }
 
-    /** Both programs write their file when they are ready. */
+    /** PgBouncer and its timer write their PID files when they are ready. */
     private ProcessIdentity launch(String program, List<String> arguments, String pidFile)
             throws IOException, InterruptedException {
         Files.deleteIfExists(directory.resolve(pidFile));

@@ -16,7 +16,7 @@ final class SafePause {
 
     private static final String POOL_SIZE = "default_pool_size";
 
-    /** As long as {@code server_connect_timeout}. */
+    /** This equals PgBouncer's {@code server_connect_timeout}. */
     private static final Duration LOGIN_LIMIT = Duration.ofSeconds(3);
 
     private static final Duration STEP = Duration.ofMillis(3);

@@ -25,7 +25,7 @@ final class WaitLimits {
     static final Map<String, String> USUAL = Map.of(WAIT, "300", RETRY, "1");
     static final Map<String, String> WHILE_REFUSED = Map.of(WAIT, "10", RETRY, "1");
 
-    /** For the pools to fill again. */
+    /** The time that the pools need to fill again. */
     private static final Duration AFTER_A_CHANGE = Duration.ofSeconds(10);
 
     private final Map<String, String> applied = new HashMap<>();

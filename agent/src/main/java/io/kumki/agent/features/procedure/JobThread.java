@@ -27,7 +27,7 @@ public final class JobThread {
         start(procedure, job, work, ended, () -> Level.WARN);
     }
 
-    /** The same, for a job whose failure may need an operator. */
+    /** Starts a job whose failure may need an operator. */
     public static void start(
             String procedure,
             Enum<?> job,

@@ -8,7 +8,7 @@ import io.vertx.core.Future;
  */
 public interface ClientHold {
 
-    /** For a member without a pooler. */
+    /** Holds no client, for a member without a pooler. */
     ClientHold NONE =
             new ClientHold() {
                 @Override

@@ -39,7 +39,7 @@ final class CatalogObstacles {
 
     private CatalogObstacles() {}
 
-    /** One sentence each. */
+    /** Returns one sentence for each obstacle. */
     static List<String> of(Queries primary) throws SQLException {
         List<String> found = new ArrayList<>(primary.column(OF_CLUSTER));
         for (String database : primary.databases()) {

@@ -140,7 +140,7 @@ public final class Sandbox implements AutoCloseable {
                 Map.of(MarkedProcesses.OF_UPGRADE.variable(), shelf.shelf().toString()));
     }
 
-    /** For the servers that pg_upgrade starts. */
+    /** The options of the servers that pg_upgrade starts. */
     String options(Path data) throws IOException {
         return server(data).options(settings(data));
     }

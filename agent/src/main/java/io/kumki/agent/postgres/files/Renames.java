@@ -9,7 +9,7 @@ import java.nio.file.Path;
 
 /** What a procedure needs to exchange a whole directory by renaming it. */
 public final class Renames {
-    /** As in Linux. */
+    /** Linux follows at most this many links in one path. */
     private static final int MOST_LINKS = 40;
 
     private Renames() {}

@@ -61,7 +61,7 @@ final class DiskWaits {
         this.device = device;
     }
 
-    /** It accesses the directories only now, while they respond. */
+    /** Accesses the directories only now, while they respond. */
     static DiskWaits of(Path dataDir, Path walDirectory) throws IOException {
         Path data = statistics(dataDir);
         Path wal = statistics(walDirectory);

@@ -63,7 +63,7 @@ public final class HealthWatch {
                 new Health(volumes.look().withArchiverStuck(archiver.stuckOn()), cause(server)));
     }
 
-    /** The same without anything that could block. */
+    /** Adds the last known facts, and does nothing that could block. */
     public LocalServer remembered(LocalServer server) {
         return server.withHealth(
                 new Health(

@@ -146,7 +146,7 @@ public final class MonitoringQuery {
             Optional<String> receiverConninfo,
             Optional<Duration> clockAhead) {
 
-        /** The same with another answer. */
+        /** A copy with another answer. */
         Reading with(Answer other) {
             return new Reading(other, setConninfo, setSlot, receiverConninfo, clockAhead);
         }
@@ -167,7 +167,7 @@ public final class MonitoringQuery {
         }
     }
 
-    /** It needs the catalogs. While one is locked, the last result stays. */
+    /** This query needs the catalogs. While one is locked, the last result stays. */
     private Confirmation confirmation(Connection connection) throws SQLException {
         try (PreparedStatement statement = connection.prepareStatement(SYNC_COMMIT)) {
             statement.execute();

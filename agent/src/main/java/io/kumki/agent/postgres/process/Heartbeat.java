@@ -181,7 +181,7 @@ public final class Heartbeat {
         }
     }
 
-    /** Such a wait has no limit. It can last as long as a dump does. */
+    /** A login's wait for a lock has no limit. It can last as long as a dump does. */
     private static boolean aLoginWaitsForALock(ProcessIdentity postmaster) {
         return !StopProgress.children(postmaster.pid(), WAITING_LOGIN.asPredicate()).isEmpty();
     }

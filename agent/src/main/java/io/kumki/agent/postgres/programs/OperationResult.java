@@ -6,12 +6,12 @@ public sealed interface OperationResult {
     record Done(String detail) implements OperationResult {}
 
     /**
-     * It did not work; nothing further happens by itself. The reason is for people and names what
-     * failed on what.
+     * The operation did not work; nothing further happens by itself. The reason is for people and
+     * names what failed on what.
      */
     record Failed(String reason) implements OperationResult {}
 
-    /** It was cancelled before its point of no return. */
+    /** The operation was cancelled before its point of no return. */
     record Cancelled() implements OperationResult {}
 
     /**

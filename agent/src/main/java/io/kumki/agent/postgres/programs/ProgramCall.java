@@ -109,7 +109,7 @@ public record ProgramCall(
         return new ProgramCall(quiet, environment, limit, cancellation, workingDirectory, grace);
     }
 
-    /** The same with more arguments at its end. */
+    /** A copy with more arguments at its end. */
     public ProgramCall plus(List<String> arguments) {
         List<String> longer = new ArrayList<>(command);
         longer.addAll(arguments);

@@ -12,7 +12,7 @@ public record ProgramRun(Ending ending, int exitCode, String stdout, String stde
     /** Why it ended. */
     public enum Ending {
         EXITED,
-        /** It could not be started; {@link #stderr} says why. */
+        /** The program could not be started; {@link #stderr} says why. */
         NOT_STARTED,
         /** It was ended because its time was over. */
         TIMED_OUT,

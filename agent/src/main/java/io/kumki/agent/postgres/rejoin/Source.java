@@ -34,7 +34,10 @@ public final class Source {
     /** Writes all of shared buffers at worst. */
     private static final Duration CHECKPOINT_LIMIT = Duration.ofMinutes(5);
 
-    /** It looks at each file of the server; meanwhile the clone can't be cancelled. */
+    /**
+     * The query for the sizes looks at each file of the server. Meanwhile, the clone can't be
+     * cancelled.
+     */
     private static final Duration SIZES_LIMIT = Duration.ofSeconds(20);
 
     private static final String SIZES =
@@ -398,7 +401,7 @@ public final class Source {
         return local(config, Integer.MAX_VALUE);
     }
 
-    /** The same with the history of its timeline. */
+    /** The local server's identity, with the history of its timeline. */
     public static Identity localWithHistory(PostgresConfig config) throws SQLException {
         return local(config, 0);
     }

@@ -143,7 +143,7 @@ public final class ServerSetup {
         return problems;
     }
 
-    /** Those of the {@link #parameterProblems} that say that a value isn't in force. */
+    /** The {@link #parameterProblems} that say that a value isn't in force. */
     public List<String> rejectedParameters() {
         Checked known = checked.get();
         return known == null

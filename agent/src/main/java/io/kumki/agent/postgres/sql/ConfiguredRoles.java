@@ -68,7 +68,7 @@ public final class ConfiguredRoles {
         }
     }
 
-    /** The same through a superuser's connection to any server of this cluster. */
+    /** Repairs the roles through a superuser's connection to any server of this cluster. */
     public static void repair(Connection connection, PostgresConfig config, List<Credentials> roles)
             throws SQLException {
         RoleSql.silence(connection);

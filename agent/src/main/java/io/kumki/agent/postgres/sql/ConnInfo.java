@@ -50,7 +50,7 @@ public record ConnInfo(Map<String, String> values) {
         return new ConnInfo(changed);
     }
 
-    /** The same with {@code value}, unless the key is there already. */
+    /** A copy with {@code value}, unless the key is there already. */
     public ConnInfo withDefault(String key, String value) {
         return values.containsKey(key) ? this : with(key, value);
     }

@@ -61,7 +61,8 @@ public final class RoleSql {
     }
 
     /**
-     * Also admits the role to this database by name, so that a revocation from PUBLIC spares it.
+     * Grants the functions that pg_rewind calls. It also admits the role to this database by name,
+     * so that a revocation from PUBLIC spares it.
      */
     public static void grantRewind(Connection connection, String role) throws SQLException {
         String database =
@@ -129,7 +130,7 @@ public final class RoleSql {
         }
     }
 
-    /** Its own grant of CONNECT outlasts a REVOKE from PUBLIC. */
+    /** The role needs its own grant of CONNECT, because that outlasts a REVOKE from PUBLIC. */
     static boolean mayRewind(Connection connection, String role) throws SQLException {
         return mayCallRewindFunctions(connection, role)
                 && Sql.exists(

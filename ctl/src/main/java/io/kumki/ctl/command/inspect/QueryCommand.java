@@ -149,7 +149,7 @@ public final class QueryCommand extends ClusterCommand {
                         .equals(Optional.of(role == RoleFilter.primary ? "f" : "t"));
     }
 
-    /** Of several results the last one is printed. */
+    /** Prints only the last of several results. */
     private void execute(Connection connection, String sql) {
         try (Statement statement = connection.createStatement()) {
             statement.setEscapeProcessing(false);

@@ -99,7 +99,10 @@ public final class ApplicationCommand extends CtlCommand {
                     Objects.requireNonNullElse(role, name));
         }
 
-        /** It also names the machines that are down, which the connection strings need. */
+        /**
+         * The installed description also names the machines that are down, which the connection
+         * strings need.
+         */
         private Description installed() {
             Path record =
                     session()

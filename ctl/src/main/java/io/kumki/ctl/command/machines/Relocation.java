@@ -16,7 +16,10 @@ record Relocation(Layout before, Layout after) {
                 .formatted(name);
     }
 
-    /** It leaves out the stop of a member that is retired. A new witness comes before a member. */
+    /**
+     * The steps leave out the stop of a member that is retired. A new witness comes before a
+     * member.
+     */
     List<String> etcdSteps() {
         List<String> steps = new ArrayList<>();
         boolean retires = after.retired().size() > before.retired().size();

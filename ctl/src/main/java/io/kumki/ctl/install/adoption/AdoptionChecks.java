@@ -10,7 +10,7 @@ import java.util.List;
 /** Finds all reasons why a server can't become a member as it is. Nothing here changes it. */
 final class AdoptionChecks {
 
-    /** Each names a file that only this machine has. */
+    /** Each of these settings names a file that only this machine has. */
     private static final List<String> OWN_FILES =
             List.of(
                     "ssl_ca_file",

@@ -59,7 +59,10 @@ public record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer se
         return Inheriting.from(server, bundle.cluster());
     }
 
-    /** Each completes the sentence "It will". */
+    /**
+     * What the adoption will change. Each text begins with a verb, because it is printed after "It
+     * will".
+     */
     public List<String> changes() {
         Inheritance kept = inheritance();
         Clients clients = bundle.cluster().clients();

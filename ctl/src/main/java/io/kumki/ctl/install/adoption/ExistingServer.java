@@ -37,7 +37,7 @@ record ExistingServer(JsonNode facts) {
         return facts.required(fact).valueStream().map(JsonNode::asText).toList();
     }
 
-    /** Those from its files and its command line, by their names in lower case. */
+    /** The server's settings from its files and its command line, by their names in lower case. */
     SortedMap<String, String> settings() {
         SortedMap<String, String> settings = new TreeMap<>();
         facts.required("settings")

@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /** Chooses the settings and rules of an adopted server that its cluster takes over. */
 final class Inheriting {
 
-    /** They tie the server to Debian's places, or the agent derives them. */
+    /** These settings tie the server to Debian's places, or the agent derives them. */
     private static final Pattern OF_MEMBER =
             Pattern.compile(
                     "data_directory|(config|hba|ident|external_pid)_file|stats_temp_directory|listen_addresses|port|cluster_name"
@@ -82,7 +82,10 @@ final class Inheriting {
                         || !value.equals(Secrets.masked(name, value)));
     }
 
-    /** Such as {@code wal_level=minimal}, with which no standby could follow. */
+    /**
+     * Whether a cluster can't use the value. An example is {@code wal_level=minimal}, with which no
+     * standby could follow.
+     */
     private static boolean isTooLow(String name, String value) {
         return ControlledParameters.rule(name)
                 .filter(rule -> rule.read().apply(value).isEmpty())

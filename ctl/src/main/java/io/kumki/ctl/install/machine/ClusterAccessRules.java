@@ -51,7 +51,10 @@ public final class ClusterAccessRules {
                 admit(network), "hostssl replication replicator " + network + " scram-sha-256");
     }
 
-    /** They come before an adopted server's rules, if one of those could lock the members out. */
+    /**
+     * The rules that come before an adopted server's rules, if one of those could lock the members
+     * out.
+     */
     public static List<String> aboveAdopted(List<String> networks) {
         return networks.stream()
                 .flatMap(network ->
@@ -107,7 +110,7 @@ public final class ClusterAccessRules {
     }
 
     /**
-     * The same for a backup's list, whose description is lost. It drops the networks of former
+     * Updates the rules of a backup, whose description is lost. It drops the networks of former
      * members. Those of clients stay, because they look like the operator's own rules.
      */
     public static Optional<List<String>> recovered(List<String> present, List<String> wanted) {

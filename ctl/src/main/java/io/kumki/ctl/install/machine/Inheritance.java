@@ -51,7 +51,7 @@ public record Inheritance(
                 .collect(Collectors.joining());
     }
 
-    /** Without the secrets. */
+    /** Leaves out the secrets. */
     @Override
     public String toString() {
         return "Inheritance" + parameters.keySet();

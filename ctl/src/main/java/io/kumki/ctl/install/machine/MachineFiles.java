@@ -47,7 +47,9 @@ public record MachineFiles(
 
     private static final int VERIFICATION_HOURS = 7 * 24;
 
-    /** For a machine without data. Its server is sized for the volume below {@code target}. */
+    /**
+     * The files of a machine without data. Its server is sized for the volume below {@code target}.
+     */
     public static MachineFiles of(
             Bundle bundle, LocalSoftware software, InstallRequest request, InstalledFiles target)
             throws IOException {

@@ -103,7 +103,7 @@ public record FileUpdate(InstalledFiles files) {
         files.record(bundle);
     }
 
-    /** The same for a witness. */
+    /** Updates the files of a witness. */
     public void write(Description before, WitnessBundle bundle, Console console)
             throws IOException {
         files.keepForeignCertificates(bundle, console);

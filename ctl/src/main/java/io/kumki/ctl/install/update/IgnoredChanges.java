@@ -37,7 +37,7 @@ final class IgnoredChanges {
 
     private IgnoredChanges() {}
 
-    /** One warning for each. None shows a password. */
+    /** Returns one warning for each ignored change. None shows a password. */
     static List<String> of(Description before, Bundle bundle, NodeFile node) {
         List<String> warnings = new ArrayList<>();
         for (Choice choice : CHOICES) {

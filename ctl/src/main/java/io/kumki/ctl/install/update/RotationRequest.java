@@ -27,7 +27,7 @@ import java.util.stream.Collectors;
  */
 record RotationRequest(Session session, ClusterAccess cluster) {
 
-    /** As for {@code kumkictl passwords rotate}. */
+    /** The same limit as in {@code kumkictl passwords rotate}. */
     private static final Duration ANSWER_LIMIT = Duration.ofMinutes(1);
 
     /** The agents give up earlier, also after a failover. */

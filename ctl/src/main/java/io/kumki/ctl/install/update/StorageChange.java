@@ -36,7 +36,7 @@ final class StorageChange {
     /** The options that decide which repository is meant. */
     private static final String PLACE = "repo1-(type|.*-(bucket|container|account|endpoint|host))";
 
-    /** These suit every store, so an operator's own ones stay. */
+    /** These options suit every store, so an operator's own ones stay. */
     private static final String TUNING = "repo1-(bundle|block)";
 
     /** A line of pgBackRest's file. The name is empty unless it is an option. */

@@ -49,7 +49,10 @@ final class CarriedFiles {
         EarlierCopyMarker.remove(to); // an operator has chosen the new data
     }
 
-    /** Such as the one that let a server run without etcd, before it joined a cluster. */
+    /**
+     * Removes markers that no longer apply, such as the one that let a server run without etcd,
+     * before it joined a cluster.
+     */
     private static void removeOutdatedMarkers(Path from, Path to) throws IOException {
         for (Path file : ClusterLinks.entries(to)) {
             String name = ClusterLinks.name(file);

@@ -31,7 +31,7 @@ public final class RestoredCatalog {
         unusableNow = halfDropped(running);
     }
 
-    /** Without a running server to compare with. */
+    /** Use this if there is no running server to compare with. */
     public RestoredCatalog() {
         unusableNow = List.of();
     }
@@ -44,8 +44,8 @@ public final class RestoredCatalog {
     }
 
     /**
-     * For a copy beside its source. {@code DROP SUBSCRIPTION} would otherwise drop the source's
-     * slot.
+     * Detaches the subscriptions of a copy that runs beside its source. {@code DROP SUBSCRIPTION}
+     * would otherwise drop the source's slot.
      */
     public void detachSubscriptions(PgConnections.Target restored) throws SQLException {
         disableSubscriptions(restored);

@@ -67,7 +67,8 @@ public final class Restorer implements ProcedureDriver {
     }
 
     /**
-     * Of the data directory, or of the kept data if an exchange of the two was interrupted. Blocks.
+     * The system identifier of the data directory, or of the kept data if an exchange of the two
+     * was interrupted. Blocks.
      */
     public static Optional<String> systemIdentifier(Path dataDir) throws IOException {
         Optional<String> found = WorkPlace.systemIdentifier(dataDir);

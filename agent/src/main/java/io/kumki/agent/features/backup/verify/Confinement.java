@@ -21,7 +21,7 @@ final class Confinement {
     static final String NEW_TABLESPACE =
             "a tablespace was created after the backup began, and its replay would write to the live location. No verification can run until the next backup. To take it now, run kumkictl backup run";
 
-    /** These empty the location before they create the link. */
+    /** These releases empty a tablespace's location before they create the link. */
     private static final Pattern UNSAFE_RELEASE =
             Pattern.compile("\\(PostgreSQL\\) (12\\.[0-8]|13\\.[0-4])\\b");
 

@@ -34,7 +34,10 @@ public final class Verifications implements VerificationControl {
 
     private static final Logger LOG = LoggerFactory.getLogger(Verifications.class);
 
-    /** So that a short absence of the usual member doesn't start a verification on the next one. */
+    /**
+     * This wait keeps a short absence of the usual member from starting a verification on the next
+     * one.
+     */
     private static final Duration SETTLING = Duration.ofMinutes(10);
 
     /** Between two reads of the repository, while the schedule waits for a backup. */

@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 /** Which member verifies, and when. Pure. */
 final class VerifyPlan {
 
-    /** After a verification that couldn't run. */
+    /** The pause after a verification that couldn't run. */
     private static final Duration RETRY = Duration.ofHours(1);
 
     private VerifyPlan() {}

@@ -33,7 +33,7 @@ public final class CommitKeeper {
     /** A shorter failure is usual while a group changes its primary. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
-    /** Of the longest statement, which deletes the records that piled up. */
+    /** The limit for the longest statement, which deletes the records that piled up. */
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     private final CitusSettings settings;

@@ -36,10 +36,10 @@ interface CommitLog {
     /** Like {@link #parts}, but fails unless that server then makes a synchronous commit. */
     Set<String> confirmedParts(Participant participant) throws SQLException;
 
-    /** Those of the parts whose transaction no longer runs here. */
+    /** The parts whose transaction no longer runs here. */
     Set<String> abandoned(Set<String> parts) throws SQLException;
 
-    /** Those of the parts whose transaction has committed here. */
+    /** The parts whose transaction has committed here. */
     Set<String> committed(Set<String> parts) throws SQLException;
 
     /** Fails unless this server makes a synchronous commit. */

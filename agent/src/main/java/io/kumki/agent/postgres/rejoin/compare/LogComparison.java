@@ -25,7 +25,7 @@ final class LogComparison {
         /** The WAL doesn't end in a shutdown checkpoint that can be read. */
         record NotThere(String why) implements RecordEnd {}
 
-        /** It couldn't be read this time. */
+        /** The record couldn't be read this time. */
         record Unknown(String why) implements RecordEnd {}
     }
 

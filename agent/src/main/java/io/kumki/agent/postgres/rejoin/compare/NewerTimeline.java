@@ -31,7 +31,10 @@ public final class NewerTimeline {
 
     enum Finding {
         FOUND,
-        /** Also if the command fails, because the server then finds nothing either. */
+        /**
+         * There is no newer timeline. This also applies if the command fails, because the server
+         * then finds nothing either.
+         */
         NONE,
         /** The server would wait longer for the command, and might find a timeline. */
         NO_ANSWER
@@ -49,8 +52,8 @@ public final class NewerTimeline {
     }
 
     /**
-     * The same for an elected standby. A slow archive doesn't justify its restart, because replay
-     * would wait for that archive at each segment.
+     * The options for restarting an elected standby. A slow archive doesn't justify its restart,
+     * because replay would wait for that archive at each segment.
      */
     public static List<String> optionsForRestart(
             Path dataDir, Map<String, String> recoverySettings, int timeline) throws IOException {

@@ -42,7 +42,7 @@ import java.util.Optional;
  */
 public final class UnfinishedMarker {
 
-    /** Its name inside the data directory. */
+    /** The marker's name inside the data directory. */
     public static final String NAME = KumkiFile.UNFINISHED.text();
 
     private static final String BOOTSTRAP = "bootstrap\n";
