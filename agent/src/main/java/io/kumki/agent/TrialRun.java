@@ -12,6 +12,7 @@ import io.kumki.agent.node.HaLoop;
 import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.postgres.LocalPostgres;
+import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
@@ -31,7 +32,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,7 +39,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 
 /**
  * Briefly runs a node's parts without etcd and with an empty data directory. That checks an
@@ -84,7 +83,7 @@ final class TrialRun {
             Thread.currentThread().interrupt();
             return 1;
         } finally {
-            delete(home);
+            DataRemoval.deleteTree(home);
         }
     }
 
@@ -186,15 +185,5 @@ final class TrialRun {
             }
         }
         return answers.map(seen -> String.join(", ", seen.subList(0, PATHS.size())));
-    }
-
-    private static void delete(Path home) throws IOException {
-        List<Path> paths;
-        try (Stream<Path> walk = Files.walk(home)) {
-            paths = walk.sorted(Comparator.reverseOrder()).toList();
-        }
-        for (Path path : paths) {
-            Files.deleteIfExists(path);
-        }
     }
 }

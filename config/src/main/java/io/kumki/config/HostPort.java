@@ -1,5 +1,9 @@
 package io.kumki.config;
 
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Pattern;
@@ -94,5 +98,15 @@ public record HostPort(String host, int port) {
             }
         }
         return shortened >= 0 ? groups < 8 : groups == 8;
+    }
+
+    /** Whether the host exists, and accepts a TCP connection within this time. Blocks. */
+    public boolean answers(Duration limit) {
+        try (Socket socket = new Socket()) {
+            socket.connect(new InetSocketAddress(host, port), (int) limit.toMillis());
+            return true;
+        } catch (IOException _) {
+            return false;
+        }
     }
 }

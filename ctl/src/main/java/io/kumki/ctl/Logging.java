@@ -1,5 +1,6 @@
 package io.kumki.ctl;
 
+import io.kumki.common.logging.LevelNames;
 import io.kumki.common.logging.LogFields;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -7,6 +8,7 @@ import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.logging.ConsoleHandler;
 import java.util.logging.Formatter;
 import java.util.logging.Level;
@@ -42,16 +44,7 @@ final class Logging {
     }
 
     private static @Nullable Level level(@Nullable String name) {
-        if (name == null) {
-            return null;
-        }
-        return switch (name.toUpperCase(Locale.ROOT)) {
-            case "DEBUG" -> Level.FINE;
-            case "INFO" -> Level.INFO;
-            case "WARN", "WARNING" -> Level.WARNING;
-            case "ERROR", "FATAL", "CRITICAL" -> Level.SEVERE;
-            default -> null;
-        };
+        return Optional.ofNullable(name).flatMap(LevelNames::parse).orElse(null);
     }
 
     private static final class Lines extends Formatter {
@@ -63,7 +56,7 @@ final class Logging {
         public String format(LogRecord entry) {
             StringBuilder line = new StringBuilder();
             line.append(TIME.format(entry.getInstant().atZone(ZoneId.systemDefault())));
-            line.append(" - ").append(level(entry.getLevel()));
+            line.append(" - ").append(LevelNames.of(entry.getLevel()));
             line.append(" - ").append(LogFields.text(entry)).append('\n');
             if (entry.getThrown() != null) {
                 StringWriter trace = new StringWriter();
@@ -71,15 +64,6 @@ final class Logging {
                 line.append(trace);
             }
             return line.toString();
-        }
-
-        private static String level(Level level) {
-            if (level.intValue() >= Level.SEVERE.intValue()) {
-                return "ERROR";
-            } else if (level.intValue() >= Level.WARNING.intValue()) {
-                return "WARNING";
-            }
-            return level.intValue() >= Level.INFO.intValue() ? "INFO" : "DEBUG";
         }
     }
 }

@@ -102,7 +102,11 @@ final class LastingRows {
                         "election.other-is-ahead"),
                 row(
                         "the other is ahead, and its promotions fail",
-                        race().heard("n3", peer(1001).unableTo("2 promotions of it failed")),
+                        race().heard(
+                                        "n3",
+                                        peer(1001)
+                                                .withUnable(
+                                                        Optional.of("2 promotions of it failed"))),
                         "election.wins"),
                 row(
                         "the other has priority, and its promotions fail",
@@ -113,7 +117,8 @@ final class LastingRows {
                                                         1000,
                                                         2,
                                                         Tags.of(Map.of("failover_priority", 5)))
-                                                .unableTo("2 promotions of it failed")),
+                                                .withUnable(
+                                                        Optional.of("2 promotions of it failed"))),
                         "election.wins"),
                 row(
                         "the other has priority, and its timeline is too old to lead",

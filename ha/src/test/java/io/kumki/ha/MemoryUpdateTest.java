@@ -225,7 +225,8 @@ class MemoryUpdateTest {
                                 new LocalServer.Receiver("streaming", "n3", 5432, "", Lsn.ZERO)),
                         false,
                         false,
-                        List.of());
+                        List.of(),
+                        true);
         Situations silent = standby().silent().answers(fromN3);
         assertThat(lineage(silent.wrote("n1", 2))).contains(new Lineage(new MemberName("n2"), 2));
         assertThat(lineage(silent.wrote("n3", 2))).contains(new Lineage(new MemberName("n3"), 2));
@@ -321,7 +322,8 @@ class MemoryUpdateTest {
                 answer.receiver(),
                 answer.restoreCommand(),
                 delayed,
-                answer.slots());
+                answer.slots(),
+                true);
     }
 
     @Test

@@ -335,7 +335,8 @@ final class PauseRows {
                                 stalled.receiver(),
                                 stalled.restoreCommand(),
                                 stalled.delayed(),
-                                List.of()))
+                                List.of(),
+                                true))
                 .verdict(DIVERGED);
     }
 

@@ -35,6 +35,7 @@ import io.kumki.ha.model.LocalServer.ClusterState;
 import io.kumki.ha.model.LocalServer.ControlData;
 import io.kumki.ha.model.LocalServer.DataDirectory;
 import io.kumki.ha.model.LocalServer.Postmaster;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.ha.model.Machines;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Operation;
@@ -82,7 +83,10 @@ public final class Situations {
         return new LocalServer.ServerInfo(
                 "2026-01-01 00:00:00.000000+00:00",
                 150004,
-                streaming.stream().map(Situations::sender).toList());
+                streaming.stream().map(Situations::sender).toList(),
+                SyncSetting.NONE,
+                "",
+                Optional.empty());
     }
 
     private static LocalServer.Sender sender(String name) {
@@ -229,7 +233,8 @@ public final class Situations {
                 receiver,
                 false,
                 false,
-                List.of(slots));
+                List.of(slots),
+                true);
     }
 
     /** One that applies what it gets only later, and gets nothing now. */
@@ -244,12 +249,25 @@ public final class Situations {
                 Optional.empty(),
                 false,
                 true,
-                List.of());
+                List.of(),
+                true);
     }
 
     static ControlData control(ClusterState state, boolean standbySignal) {
         return new ControlData(
-                SYSID, state, 1, POSITION, Lsn.ZERO, 0, standbySignal, false, false, true);
+                SYSID,
+                state,
+                1,
+                POSITION,
+                Lsn.ZERO,
+                0,
+                standbySignal,
+                false,
+                false,
+                true,
+                false,
+                false,
+                false);
     }
 
     public static PeerAnswer.Reached peer(long position) {
@@ -266,7 +284,13 @@ public final class Situations {
                 false,
                 new TreeSet<>(List.of(slots)),
                 true,
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                POSITION);
     }
 
     /** Started a moment ago: it may have more than it has replayed. */
@@ -280,12 +304,32 @@ public final class Situations {
                 false,
                 new TreeSet<>(),
                 false,
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                new Lsn(position));
     }
 
     public static PeerAnswer.Reached peer(boolean primary, long position, int timeline, Tags tags) {
         return new PeerAnswer.Reached(
-                primary, ServerState.RUNNING, new Lsn(position), timeline, tags, false);
+                primary,
+                ServerState.RUNNING,
+                new Lsn(position),
+                timeline,
+                tags,
+                false,
+                new TreeSet<>(),
+                true,
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                Optional.empty(),
+                new Lsn(position));
     }
 
     /** A standby that runs and receives nothing, or is on this timeline. */
@@ -594,7 +638,9 @@ public final class Situations {
                         failover.candidate(),
                         failover.scheduledAt(),
                         REQUEST_REVISION,
-                        Optional.of(who));
+                        Optional.of(who),
+                        WaitLimit.DEFAULT,
+                        false);
         return this;
     }
 
@@ -747,7 +793,10 @@ public final class Situations {
                                 standbySignal,
                                 alone,
                                 backupLabel,
-                                known.canRewind()));
+                                known.canRewind(),
+                                false,
+                                false,
+                                false));
         return this;
     }
 
@@ -1126,5 +1175,21 @@ public final class Situations {
                 now,
                 wall,
                 machines);
+    }
+
+    /** A physical slot. */
+    public static LocalServer.Slot physicalSlot(
+            String name, boolean active, Lsn restartLsn, boolean xmin, String walStatus) {
+        return new LocalServer.Slot(
+                name,
+                false,
+                "",
+                "",
+                active,
+                restartLsn,
+                Lsn.ZERO,
+                xmin,
+                walStatus,
+                LocalServer.Slot.Sync.NONE);
     }
 }

@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.ServerInfo;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.OperatorCommand;
@@ -150,7 +151,13 @@ class UpkeepTest {
 
     private static Answer.Standby standing(int version, boolean paused) {
         return new Answer.Standby(
-                new ServerInfo("2026-01-01 00:00:00.000000+00:00", version, List.of()),
+                new ServerInfo(
+                        "2026-01-01 00:00:00.000000+00:00",
+                        version,
+                        List.of(),
+                        SyncSetting.NONE,
+                        "",
+                        Optional.empty()),
                 2,
                 new Lsn(1000),
                 new Lsn(900),
@@ -159,6 +166,7 @@ class UpkeepTest {
                 Optional.empty(),
                 false,
                 false,
-                List.of());
+                List.of(),
+                true);
     }
 }

@@ -1,5 +1,6 @@
 package io.kumki.health;
 
+import io.kumki.dcs.cluster.Durations;
 import java.time.Duration;
 
 /**
@@ -16,6 +17,6 @@ public record TransactionAges(long ids, long multixactIds, Duration prepared) {
         return new TransactionAges(
                 Math.max(ids, other.ids),
                 Math.max(multixactIds, other.multixactIds),
-                prepared.compareTo(other.prepared) > 0 ? prepared : other.prepared);
+                Durations.longer(prepared, other.prepared));
     }
 }

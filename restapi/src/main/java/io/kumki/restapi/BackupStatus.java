@@ -27,15 +27,6 @@ public record BackupStatus(
         Optional<Duration> interval,
         VerificationStatus verification) {
 
-    /** The status of a member on duty that verifies nothing. */
-    public BackupStatus(
-            Instant time,
-            Optional<Instant> lastSuccess,
-            Optional<Running> running,
-            Optional<String> error) {
-        this(time, lastSuccess, running, error, true, Optional.empty(), VerificationStatus.NONE);
-    }
-
     public BackupStatus with(VerificationStatus newer) {
         return new BackupStatus(time, lastSuccess, running, error, onDuty, interval, newer);
     }

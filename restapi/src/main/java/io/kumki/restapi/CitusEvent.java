@@ -1,5 +1,6 @@
 package io.kumki.restapi;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
@@ -60,7 +61,7 @@ public record CitusEvent(
 
     private static Duration seconds(@Nullable Object value, Duration standard) {
         Duration given = LenientValues.seconds(value).filter(Duration::isPositive).orElse(standard);
-        return given.compareTo(LONGEST) > 0 ? LONGEST : given;
+        return Durations.shorter(given, LONGEST);
     }
 
     /** The fields of the JSON body. */

@@ -86,28 +86,18 @@ public record NodeSnapshot(
             Optional<String> walWriter,
             Optional<Stall> stall) {
 
-        /** For a member that can lead and is on a timeline of the cluster. */
-        public Condition(
-                Volumes volumes,
-                int crashes,
-                Optional<String> impaired,
-                Optional<String> trouble,
-                List<String> primaries) {
-            this(
-                    volumes,
-                    crashes,
-                    impaired,
-                    Optional.empty(),
-                    trouble,
-                    primaries,
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty(),
-                    Optional.empty());
-        }
-
         public static final Condition GOOD =
-                new Condition(Volumes.UNKNOWN, 0, Optional.empty(), Optional.empty(), List.of());
+                new Condition(
+                        Volumes.UNKNOWN,
+                        0,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
 
         public Condition {
             primaries = List.copyOf(primaries);
@@ -187,48 +177,6 @@ public record NodeSnapshot(
             parameterProblems = List.copyOf(parameterProblems);
             rejectedParameters = List.copyOf(rejectedParameters);
             slotsReady = Collections.unmodifiableSortedMap(new TreeMap<>(slotsReady));
-        }
-
-        /** For a server without a running base backup or parameter problems. */
-        public ServerStatus(
-                ServerState state,
-                ServerRole role,
-                ServerRole rememberedRole,
-                Optional<Answer> answer,
-                Optional<String> systemIdentifier,
-                SortedMap<String, ParameterChange> pendingRestart,
-                Optional<Standstill> standstill) {
-            this(
-                    state,
-                    role,
-                    rememberedRole,
-                    answer,
-                    systemIdentifier,
-                    pendingRestart,
-                    Optional.empty(),
-                    List.of(),
-                    List.of(),
-                    new TreeMap<>(),
-                    standstill,
-                    Optional.empty());
-        }
-
-        /** For a server that also isn't stalled. */
-        public ServerStatus(
-                ServerState state,
-                ServerRole role,
-                ServerRole rememberedRole,
-                Optional<Answer> answer,
-                Optional<String> systemIdentifier,
-                SortedMap<String, ParameterChange> pendingRestart) {
-            this(
-                    state,
-                    role,
-                    rememberedRole,
-                    answer,
-                    systemIdentifier,
-                    pendingRestart,
-                    Optional.empty());
         }
     }
 
@@ -357,18 +305,7 @@ public record NodeSnapshot(
                 boolean paused,
                 boolean receivedSinceStart,
                 boolean confirmsCommits)
-                implements Wal {
-
-            /** Outside quorum mode. */
-            public Standby(
-                    Optional<Lsn> received,
-                    Optional<Lsn> replayed,
-                    Optional<OffsetDateTime> replayedTimestamp,
-                    boolean paused,
-                    boolean receivedSinceStart) {
-                this(received, replayed, replayedTimestamp, paused, receivedSinceStart, false);
-            }
-        }
+                implements Wal {}
     }
 
     /** One row of {@code pg_stat_replication}. */

@@ -199,6 +199,7 @@ public final class Nodes {
                 Optional.of(new Lsn(replayed)),
                 Optional.of(OffsetDateTime.parse("2026-07-01T10:00:00Z")),
                 false,
+                false,
                 false);
     }
 
@@ -220,7 +221,13 @@ public final class Nodes {
                 new ServerRole(role),
                 answer,
                 Optional.of("7000000000000000001"),
-                new TreeMap<>());
+                new TreeMap<>(),
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                new TreeMap<>(),
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** The standby, which doesn't move for so long although its leader is ahead. */
@@ -236,7 +243,12 @@ public final class Nodes {
                         server.answer(),
                         server.systemIdentifier(),
                         server.pendingRestart(),
-                        Optional.of(new NodeSnapshot.Standstill(time, "it lacks some"))));
+                        Optional.empty(),
+                        List.of(),
+                        List.of(),
+                        new TreeMap<>(),
+                        Optional.of(new NodeSnapshot.Standstill(time, "it lacks some")),
+                        Optional.empty()));
     }
 
     static NodeSnapshot snapshot(

@@ -27,30 +27,6 @@ public record BackupSettings(
         Verify verify,
         Optional<String> path) {
 
-    /** Without a {@code verify} section. */
-    public BackupSettings(
-            String stanza,
-            Optional<Path> config,
-            int hour,
-            Cycle full,
-            Cycle differential,
-            Optional<String> standby) {
-        this(
-                stanza,
-                config,
-                hour,
-                full,
-                differential,
-                standby,
-                new Verify(
-                        Optional.empty(),
-                        Optional.empty(),
-                        "postgres",
-                        Optional.empty(),
-                        Optional.empty()),
-                Optional.empty());
-    }
-
     /**
      * The test restores.
      *

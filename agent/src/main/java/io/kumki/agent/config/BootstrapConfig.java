@@ -37,26 +37,4 @@ public record BootstrapConfig(
         LOOPBACK,
         SOCKET
     }
-
-    /** With nothing wrong. */
-    public BootstrapConfig(
-            boolean present,
-            Map<String, Object> dcs,
-            String method,
-            List<String> initdbOptions,
-            Map<String, Object> customMethod,
-            Optional<String> postBootstrap,
-            List<String> pgHba) {
-        this(
-                present,
-                dcs,
-                method,
-                initdbOptions,
-                List.of(),
-                customMethod,
-                postBootstrap,
-                pgHba,
-                Listen.ALL,
-                Optional.empty());
-    }
 }

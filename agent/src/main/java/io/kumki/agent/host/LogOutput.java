@@ -3,6 +3,7 @@ package io.kumki.agent.host;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.config.LogSettings;
+import io.kumki.common.logging.LevelNames;
 import io.kumki.common.logging.LogFields;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -117,22 +118,7 @@ public final class LogOutput {
     }
 
     private static Level level(String name) {
-        return switch (name.toUpperCase(Locale.ROOT)) {
-            case "DEBUG" -> Level.FINE;
-            case "WARN", "WARNING" -> Level.WARNING;
-            case "ERROR", "FATAL", "CRITICAL" -> Level.SEVERE;
-            default -> Level.INFO;
-        };
-    }
-
-    private static String name(Level level) {
-        if (level.intValue() >= Level.SEVERE.intValue()) {
-            return "ERROR";
-        }
-        if (level.intValue() >= Level.WARNING.intValue()) {
-            return "WARNING";
-        }
-        return level.intValue() >= Level.INFO.intValue() ? "INFO" : "DEBUG";
+        return LevelNames.parse(name).orElse(Level.INFO);
     }
 
     private static String stackTrace(LogRecord record) {
@@ -151,7 +137,7 @@ public final class LogOutput {
             String trace = stackTrace(record);
             return TIME.format(record.getInstant())
                     + " "
-                    + name(record.getLevel())
+                    + LevelNames.of(record.getLevel())
                     + ": "
                     + oneRecord(LogFields.text(record) + (trace.isEmpty() ? "" : "\n" + trace))
                     + "\n";
@@ -193,7 +179,7 @@ public final class LogOutput {
         public String format(LogRecord record) {
             Map<String, Object> line = new LinkedHashMap<>();
             line.put("asctime", TIME.format(record.getInstant()));
-            line.put("levelname", name(record.getLevel()));
+            line.put("levelname", LevelNames.of(record.getLevel()));
             line.put("message", String.valueOf(record.getMessage()));
             for (KeyValuePair field : LogFields.of(record)) {
                 line.putIfAbsent(field.key, json(field.value));

@@ -1,5 +1,6 @@
 package io.kumki.agent.host;
 
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -25,10 +26,7 @@ public final class RuntimeDirectory {
         int hash = dataDir.toAbsolutePath().normalize().toString().hashCode();
         Path directory = base.resolve("kumki-" + user + "-" + Integer.toHexString(hash));
         if (!Files.isDirectory(directory, LinkOption.NOFOLLOW_LINKS)) {
-            Files.createDirectory(
-                    directory,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectory(directory, AtomicFiles.PRIVATE_DIRECTORY);
         }
         boolean ours =
                 Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS).getName().equals(user)

@@ -4,6 +4,7 @@ import io.kumki.agent.config.LeaseGuardMode;
 import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
+import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -100,7 +101,7 @@ public final class LeaseGuard implements Guard {
     @Override
     public void armed(long untilNanos, Timing timing) {
         Duration tenth = timing.ttl().dividedBy(10);
-        Duration margin = tenth.compareTo(LONGEST_MARGIN) < 0 ? tenth : LONGEST_MARGIN;
+        Duration margin = Durations.shorter(tenth, LONGEST_MARGIN);
         tell(new Order("armed", untilNanos - margin.toNanos()));
     }
 

@@ -10,6 +10,7 @@ import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
@@ -331,7 +332,7 @@ final class ActionPerformer {
             switch (replies.get(name)) {
                 case Peers.FailsafeReply.Agreed yes -> {
                     Duration theirs = yes.promised().orElse(ttl);
-                    promised = theirs.compareTo(promised) < 0 ? theirs : promised;
+                    promised = Durations.shorter(theirs, promised);
                     yes.position().ifPresent(lsn -> positions.put(name, lsn));
                 }
                 case Peers.FailsafeReply.Refused(String why) -> {

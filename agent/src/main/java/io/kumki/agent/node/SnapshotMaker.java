@@ -32,6 +32,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.TreeMap;
 
 /** Makes the snapshot that the REST API serves out of a turn's facts. */
 final class SnapshotMaker {
@@ -121,7 +122,12 @@ final class SnapshotMaker {
                 answer,
                 s.server().control().map(LocalServer.ControlData::systemIdentifier),
                 s.server().pendingRestart(),
-                StandstillCheck.lasting(s).map(time -> standstill(s, time)));
+                Optional.empty(),
+                List.of(),
+                List.of(),
+                new TreeMap<>(),
+                StandstillCheck.lasting(s).map(time -> standstill(s, time)),
+                Optional.empty());
     }
 
     private static NodeSnapshot.Standstill standstill(Situation s, Duration time) {

@@ -6,11 +6,11 @@ import io.kumki.agent.time.Within;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.history.LeaderKeyAdoption;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.Situation;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -73,7 +73,7 @@ final class StoreExchange {
                 "read",
                 Within.limit(
                         own.ending().on(store.read()),
-                        limit.compareTo(atLeast) < 0 ? atLeast : limit,
+                        Durations.longer(limit, atLeast),
                         clock,
                         () ->
                                 new IllegalStateException(

@@ -4,13 +4,14 @@ import io.kumki.agent.lease.GuardDuty;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.MemoryUpdate;
 import io.kumki.ha.Upkeep;
+import io.kumki.ha.fencing.FencingRules;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.OperationOutcome;
@@ -109,7 +110,7 @@ final class Turn {
         takeResults();
         Situation s = knowledge.now();
         GuardDuty.tell(parts.guard(), s);
-        if (!s.leaseRanOut() || s.paused() || fencing(s)) {
+        if (!s.leaseRanOut() || s.paused() || FencingRules.fencing(s)) {
             return ordinaryTurn();
         }
         Future<Void> observed =
@@ -122,11 +123,6 @@ final class Turn {
             own.lease().leadEnded();
             return ordinaryTurn();
         });
-    }
-
-    private static boolean fencing(Situation s) {
-        return s.ongoing().isPresent()
-                && s.ongoing().get().operation() instanceof Operation.FenceStop;
     }
 
     private Future<Decision.Next> ordinaryTurn() {

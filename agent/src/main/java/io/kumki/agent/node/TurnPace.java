@@ -1,8 +1,8 @@
 package io.kumki.agent.node;
 
 import io.kumki.agent.time.LoopClock;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import java.time.Duration;
 import java.util.Optional;
 

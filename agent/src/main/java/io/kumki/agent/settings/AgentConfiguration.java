@@ -182,7 +182,14 @@ public final class AgentConfiguration implements ConfigurationSource {
                                         canRewind && postgres.rejoin().usePgRewind(),
                                         postgres.rejoin().removeDataDirectoryOnRewindFailure(),
                                         postgres.rejoin().removeDataDirectoryOnDivergedTimelines()),
-                                slots())
+                                slots(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                false,
+                                Optional.empty(),
+                                "CLUSTER",
+                                Optional.empty(),
+                                false)
                         .withSite(site)
                         .withNewcomer(newcomer)
                         .inCluster(

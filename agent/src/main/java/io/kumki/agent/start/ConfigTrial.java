@@ -17,8 +17,6 @@ import io.kumki.config.HostPort;
 import io.kumki.config.InvalidConfigException;
 import io.kumki.config.Problem;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -146,7 +144,7 @@ public final class ConfigTrial {
                     "http",
                     "etcd requires TLS; set protocol: https and cacert, and cert and key if it wants a client certificate");
         } else if (why.matches("(?s).*(no leader|DEADLINE_EXCEEDED|timed out).*")
-                || etcd.endpoints().stream().noneMatch(ConfigTrial::listens)) {
+                || etcd.endpoints().stream().noneMatch(address -> address.answers(LIMIT))) {
             warnings.add("etcd3 couldn't be checked: " + why);
         } else {
             failed("etcd3", "", why);
@@ -157,16 +155,6 @@ public final class ConfigTrial {
         try {
             return !ServedChain.of(address.host(), address.port(), Optional.empty(), LIMIT)
                     .isEmpty();
-        } catch (IOException _) {
-            return false;
-        }
-    }
-
-    private static boolean listens(HostPort address) {
-        try (Socket socket = new Socket()) {
-            socket.connect(
-                    new InetSocketAddress(address.host(), address.port()), (int) LIMIT.toMillis());
-            return true;
         } catch (IOException _) {
             return false;
         }

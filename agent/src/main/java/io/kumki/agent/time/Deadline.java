@@ -1,6 +1,8 @@
 package io.kumki.agent.time;
 
+import io.kumki.dcs.cluster.Durations;
 import java.time.Duration;
+import java.util.function.BooleanSupplier;
 
 /**
  * A moment on the monotonic clock by which something must be over. The only place of this package
@@ -20,7 +22,7 @@ public final class Deadline {
      * @param limit from now on; anything above a year counts as a year
      */
     public static Deadline in(Duration limit) {
-        Duration bounded = limit.compareTo(Duration.ofDays(365)) > 0 ? Duration.ofDays(365) : limit;
+        Duration bounded = Durations.shorter(limit, Duration.ofDays(365));
         return new Deadline(System.nanoTime(), Math.max(0, bounded.toNanos()));
     }
 
@@ -39,12 +41,25 @@ public final class Deadline {
     }
 
     /**
+     * Waits until the condition holds or this deadline passes. Returns whether the condition holds.
+     */
+    public boolean await(Duration step, BooleanSupplier condition) throws InterruptedException {
+        while (!condition.getAsBoolean()) {
+            if (passed()) {
+                return false;
+            }
+            pause(step);
+        }
+        return true;
+    }
+
+    /**
      * Sleeps for {@code duration}, or less if this deadline comes first.
      *
      * @throws InterruptedException if the thread was interrupted
      */
     public void pause(Duration duration) throws InterruptedException {
         Duration left = left();
-        Thread.sleep(duration.compareTo(left) < 0 ? duration : left);
+        Thread.sleep(Durations.shorter(duration, left));
     }
 }

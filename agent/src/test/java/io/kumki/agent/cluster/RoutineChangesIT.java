@@ -9,6 +9,7 @@ import io.kumki.ctl.session.EtcdStores;
 import io.kumki.ctl.session.Kumkictl;
 import io.kumki.ctl.session.Surroundings;
 import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.BundleFile;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.dcs.TimeLimit;
@@ -336,7 +337,7 @@ class RoutineChangesIT {
     }
 
     private Bundle bundle(GeneratedMachine machine) {
-        return Bundle.read(directory.resolve(machine.node.name + ".kumki"));
+        return Bundle.class.cast(BundleFile.read(directory.resolve(machine.node.name + ".kumki")));
     }
 
     private static Path nodeFile(GeneratedMachine machine) {

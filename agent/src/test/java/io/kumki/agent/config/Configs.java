@@ -12,6 +12,8 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Configurations for tests. */
@@ -51,7 +53,14 @@ public final class Configs {
     }
 
     public static LocalConfig local(String yaml) throws InvalidConfigException {
-        return new LocalConfig("test.yml", tree(yaml), List.of());
+        return new LocalConfig(
+                "test.yml",
+                tree(yaml),
+                new TreeMap<>(),
+                List.of(),
+                List.of(),
+                List.of(),
+                Optional.empty());
     }
 
     public static NodeConfigReader.Reading reading(String yaml) throws InvalidConfigException {
@@ -62,6 +71,12 @@ public final class Configs {
     public static NodeConfigReader.Reading readingWith(String yaml) throws InvalidConfigException {
         return NodeConfigReader.read(
                 new LocalConfig(
-                        "test.yml", ConfigPatch.apply(tree(MINIMAL), tree(yaml)), List.of()));
+                        "test.yml",
+                        ConfigPatch.apply(tree(MINIMAL), tree(yaml)),
+                        new TreeMap<>(),
+                        List.of(),
+                        List.of(),
+                        List.of(),
+                        Optional.empty()));
     }
 }

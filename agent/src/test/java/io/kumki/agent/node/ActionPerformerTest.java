@@ -213,7 +213,10 @@ public class ActionPerformerTest {
                         !primary,
                         false,
                         false,
-                        true);
+                        true,
+                        false,
+                        false,
+                        false);
         return new LocalServer(
                 new LocalServer.DataDirectory.Initialized(control),
                 LocalServer.Postmaster.STOPPED,

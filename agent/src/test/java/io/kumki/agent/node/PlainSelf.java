@@ -4,6 +4,7 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.model.Self;
+import java.util.Optional;
 
 /** A member without anything particular. */
 public final class PlainSelf {
@@ -16,7 +17,15 @@ public final class PlainSelf {
                 Member.nameOnly(name).addresses(),
                 Tags.NONE,
                 true,
+                false,
                 new Self.RejoinPolicy(false, false, false),
-                Self.SlotPolicy.MEMBERS);
+                Self.SlotPolicy.MEMBERS,
+                Optional.empty(),
+                Optional.empty(),
+                false,
+                Optional.empty(),
+                "CLUSTER",
+                Optional.empty(),
+                false);
     }
 }

@@ -133,6 +133,8 @@ class RestartScheduleTest {
                         false,
                         new TreeMap<>(),
                         Optional.of(restart),
+                        false,
+                        false,
                         false);
         Member written =
                 new Member(

@@ -35,7 +35,12 @@ class SnapshotMakerTest {
 
     private static final LocalServer.ServerInfo INFO =
             new LocalServer.ServerInfo(
-                    "2026-07-01 10:00:00.5+00", 150_020, List.of(), LocalServer.SyncSetting.NONE);
+                    "2026-07-01 10:00:00.5+00",
+                    150_020,
+                    List.of(),
+                    LocalServer.SyncSetting.NONE,
+                    "",
+                    Optional.empty());
 
     @Test
     void theViewOfTheStoreIsValidForOneTtlAfterItWasAskedFor() {
@@ -102,6 +107,7 @@ class SnapshotMakerTest {
                                 Optional.of(new Lsn(99)),
                                 Optional.empty(),
                                 false,
+                                false,
                                 false));
         assertThat(wal(Lsn.parse("0/0"), Lsn.parse("0/0")))
                 .isEqualTo(
@@ -109,6 +115,7 @@ class SnapshotMakerTest {
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),
+                                false,
                                 false,
                                 false));
     }
@@ -125,7 +132,8 @@ class SnapshotMakerTest {
                         Optional.empty(),
                         false,
                         false,
-                        List.of());
+                        List.of(),
+                        true);
         LocalServer server = server(LocalServer.Postmaster.RUNNING, Optional.of(standby));
         return snapshotOf(LED, server, Optional.empty()).server().answer().orElseThrow().wal();
     }

@@ -68,9 +68,12 @@ class ScriptsIT {
                 Map.of(),
                 method,
                 List.of("--no-sync", "--auth=trust"),
+                List.of(),
                 custom,
                 postBootstrap,
-                List.of());
+                List.of(),
+                BootstrapConfig.Listen.ALL,
+                Optional.empty());
     }
 
     private PostgresConfig withScripts(Optional<String> prePromote, Optional<String> beforeStop) {

@@ -204,17 +204,19 @@ public final class ServerFixture implements AutoCloseable {
         return new BootstrapConfig(
                 true,
                 Map.of(),
-                "initdb",
-                // until 13 a password is kept as md5 unless initdb is told of scram
+                "initdb", // until 13 a password is kept as md5 unless initdb is told of scram
                 List.of(
                         "--encoding=UTF8",
                         "--no-locale",
                         "--data-checksums",
                         "--no-sync",
                         "--auth=scram-sha-256"),
+                List.of(),
                 Map.of(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                BootstrapConfig.Listen.ALL,
+                Optional.empty());
     }
 
     /** A primary with its roles. */

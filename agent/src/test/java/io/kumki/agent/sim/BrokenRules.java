@@ -11,6 +11,7 @@ import io.kumki.ha.model.Action;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.PeerAnswer;
@@ -329,7 +330,10 @@ final class BrokenRules {
                         primary.info().version(),
                         s.cluster().members().keySet().stream()
                                 .map(name -> Observation.sender(name.value()))
-                                .toList());
+                                .toList(),
+                        SyncSetting.NONE,
+                        "",
+                        Optional.empty());
         return new LocalServer(
                 s.server().data(),
                 s.server().postmaster(),

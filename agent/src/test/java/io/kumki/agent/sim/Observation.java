@@ -3,6 +3,7 @@ package io.kumki.agent.sim;
 import io.kumki.agent.sim.SimServer.Phase;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.ha.Situations;
 import io.kumki.ha.model.Health;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
@@ -103,14 +104,15 @@ final class Observation {
         List<LocalServer.Slot> slots = new ArrayList<>();
         server.slots()
                 .forEach((name, lsn) ->
-                        slots.add(LocalServer.Slot.physical(name, false, lsn, false, "")));
+                        slots.add(Situations.physicalSlot(name, false, lsn, false, "")));
         LocalServer.ServerInfo info =
                 new LocalServer.ServerInfo(
                         server.startTime(),
                         VERSION,
                         senders,
                         new LocalServer.SyncSetting(server.syncNames(), true),
-                        server.memoryTime());
+                        server.memoryTime(),
+                        Optional.empty());
         if (server.primary()) {
             return new Answer.Primary(info, server.branch().timeline(), server.position(), slots);
         }

@@ -41,11 +41,19 @@ final class SimConfig implements ConfigurationSource {
                                 Optional.empty()),
                         scenario.tags().getOrDefault(name, Tags.NONE),
                         true,
+                        false,
                         new Self.RejoinPolicy(
                                 canRewind,
                                 scenario.cloneAfterFailedRewind(),
                                 scenario.cloneWhenDiverged()),
-                        Self.SlotPolicy.MEMBERS)
+                        Self.SlotPolicy.MEMBERS,
+                        Optional.empty(),
+                        Optional.empty(),
+                        false,
+                        Optional.empty(),
+                        "CLUSTER",
+                        Optional.empty(),
+                        false)
                 .withSite(Optional.ofNullable(scenario.sites().get(name)));
     }
 
@@ -56,9 +64,12 @@ final class SimConfig implements ConfigurationSource {
                 scenario.dynamic(),
                 "initdb",
                 List.of(),
+                List.of(),
                 Map.of(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                BootstrapConfig.Listen.ALL,
+                Optional.empty());
     }
 
     @Override

@@ -160,12 +160,11 @@ final class SimPeers implements Peers {
             return answer(snapshot, answer);
         }
         NodeSnapshot.Condition condition = snapshot.condition();
-        PeerAnswer.Reached reached = condition.impaired().map(told::impairedBy).orElse(told);
-        reached = condition.foreignTimeline().map(reached::onForeignTimeline).orElse(reached);
-        reached =
-                reached.withSilentLeader(condition.silentLeader())
-                        .withWalWriter(condition.walWriter());
-        return condition.unable().map(reached::unableTo).orElse(reached);
+        return told.withImpaired(condition.impaired())
+                .withForeignTimeline(condition.foreignTimeline())
+                .withSilentLeader(condition.silentLeader())
+                .withWalWriter(condition.walWriter())
+                .withUnable(condition.unable());
     }
 
     private static PeerAnswer answer(NodeSnapshot snapshot, NodeSnapshot.Answer answer) {
@@ -178,7 +177,16 @@ final class SimPeers implements Peers {
                             Lsn.ZERO,
                             answer.timeline(),
                             snapshot.tags(),
-                            snapshot.watchdogFailed());
+                            snapshot.watchdogFailed(),
+                            new TreeSet<>(),
+                            true,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Optional.empty(),
+                            false,
+                            Optional.empty(),
+                            Optional.empty(),
+                            Lsn.ZERO);
             case NodeSnapshot.Wal.Standby standby ->
                     standby.received().isEmpty() && standby.replayed().isEmpty()
                             ? new PeerAnswer.NoPosition(server.state(), server.role())
@@ -193,7 +201,15 @@ final class SimPeers implements Peers {
                                             snapshot.watchdogFailed(),
                                             new TreeSet<>(),
                                             standby.receivedSinceStart(),
-                                            Optional.empty())
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            false,
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            standby.received()
+                                                    .orElse(Lsn.ZERO)
+                                                    .max(standby.replayed().orElse(Lsn.ZERO)))
                                     .withConfirmsCommits(standby.confirmsCommits())
                                     .withReplayedLsn(standby.replayed().orElse(Lsn.ZERO));
         };

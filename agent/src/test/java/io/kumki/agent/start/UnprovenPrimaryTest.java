@@ -7,6 +7,7 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.vertx.core.Future;
 import java.lang.reflect.Proxy;
 import java.util.List;
@@ -20,7 +21,13 @@ import org.junit.jupiter.api.Timeout;
 class UnprovenPrimaryTest {
 
     private static final LocalServer.ServerInfo INFO =
-            new LocalServer.ServerInfo("2026-01-01 00:00:00.000000+00:00", 150004, List.of());
+            new LocalServer.ServerInfo(
+                    "2026-01-01 00:00:00.000000+00:00",
+                    150004,
+                    List.of(),
+                    SyncSetting.NONE,
+                    "",
+                    Optional.empty());
     private static final Answer PRIMARY = new Answer.Primary(INFO, 1, new Lsn(1), List.of());
     private static final Answer STANDBY =
             new Answer.Standby(
@@ -33,7 +40,8 @@ class UnprovenPrimaryTest {
                     Optional.empty(),
                     false,
                     false,
-                    List.of());
+                    List.of(),
+                    true);
 
     /** Whether a server that answers this is stopped. */
     private static boolean stopped(Answer answer, boolean paused) {

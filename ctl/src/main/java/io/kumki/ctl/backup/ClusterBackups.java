@@ -256,11 +256,11 @@ public record ClusterBackups(Session session, ClusterView view) {
         return ask(member, "GET", "backup", null, MemberApi.QUICK);
     }
 
-    JsonNode ask(
+    public JsonNode ask(
             Member member,
             String method,
             String endpoint,
-            @Nullable Map<String, String> body,
+            @Nullable Map<String, ?> body,
             Duration limit) {
         try {
             ApiAnswer answer = session.api().send(member, method, endpoint, body, limit);

@@ -1,6 +1,7 @@
 package io.kumki.ctl.dump;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.ctl.backup.ClusterBackups;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.doctor.LossWarnings;
@@ -9,8 +10,6 @@ import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.output.Timestamps;
-import io.kumki.ctl.rest.ApiAnswer;
-import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
@@ -220,19 +219,7 @@ public final class ClusterDumps {
 
     private JsonNode ask(
             Member member, String method, String endpoint, @Nullable Map<String, Object> body) {
-        try {
-            ApiAnswer answer = session.api().send(member, method, endpoint, body, MemberApi.QUICK);
-            if (answer.status() >= 300) {
-                throw new CtlException(
-                        member.name()
-                                + ": "
-                                + (answer.body().startsWith("{")
-                                        ? answer.json().path("error").asText()
-                                        : answer.body() + " (status " + answer.status() + ")"));
-            }
-            return answer.json();
-        } catch (ApiUnreachableException e) {
-            throw new CtlException(String.valueOf(e.getMessage()), e);
-        }
+        return new ClusterBackups(session, view)
+                .ask(member, method, endpoint, body, MemberApi.QUICK);
     }
 }

@@ -8,13 +8,11 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRequests;
 import io.kumki.dcs.cluster.ProcedureRun;
-import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.RoutinePlans;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
 
 /**
  * Rotates the passwords in all groups of a Citus cluster. It can be run again after an
@@ -62,7 +60,7 @@ public final class GroupRotation {
                             _ ->
                                     "Keep both passwords on all members, remove the cause, and run the command again");
         } finally {
-            requests.forEach(this::withdraw);
+            requests.forEach(ProcedureFlow::withdraw);
         }
         print("Finished the " + KIND.title() + " of all groups.");
     }
@@ -81,7 +79,7 @@ public final class GroupRotation {
     private void check(ClusterAccess group) {
         print("Checking the " + KIND.title() + " of group " + EachGroup.number(group));
         long number =
-                update(
+                ProcedureFlow.change(
                                 group,
                                 view ->
                                         ProcedureRequests.check(
@@ -120,23 +118,8 @@ public final class GroupRotation {
     private void rotate(ClusterAccess group) {
         print("Beginning the " + KIND.title() + " of group " + EachGroup.number(group));
         long number = requests.getOrDefault(group, 0L);
-        update(group, view -> ProcedureRequests.start(view, number));
+        ProcedureFlow.change(group, view -> ProcedureRequests.start(view, number));
         new ProcedureClient(all.session(), group).follow(number);
-    }
-
-    private void withdraw(ClusterAccess group, long number) {
-        update(
-                group,
-                view ->
-                        view.procedures()
-                                        .run()
-                                        .filter(run ->
-                                                run.number() == number
-                                                        && run.phase()
-                                                                == ProcedureRun.Phase.CHECKING)
-                                        .isPresent()
-                                ? ProcedureRequests.cancel(view)
-                                : view.procedures());
     }
 
     private static String roles(ProcedureRun run) {
@@ -145,13 +128,6 @@ public final class GroupRotation {
 
     private static ProcedureRun checking(ClusterView view, long number) {
         return ProcedureFlow.allowed(() -> ProcedureRequests.checking(view, number));
-    }
-
-    private static ProcedureState update(
-            ClusterAccess group, Function<ClusterView, ProcedureState> change) {
-        return ProcedureFlow.update(
-                () -> change.apply(group.read()),
-                next -> group.write(group.store().putProcedure(next)));
     }
 
     private void print(String text) {

@@ -11,14 +11,12 @@ import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRequests;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.ProcedureRun.Phase;
-import io.kumki.dcs.cluster.ProcedureState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
-import java.util.function.Function;
 
 /** The requests in the key {@code procedure}. A refusal or a failure is a {@link CtlException}. */
 public record ProcedureClient(Session session, ClusterAccess cluster) {
@@ -35,8 +33,10 @@ public record ProcedureClient(Session session, ClusterAccess cluster) {
                 new ProcedureFlow.Request(
                         () -> showCheck(number, true),
                         "Begin the " + kind.title() + "?",
-                        () -> update(view -> ProcedureRequests.start(view, number)),
-                        () -> withdraw(number));
+                        () ->
+                                ProcedureFlow.change(
+                                        cluster, view -> ProcedureRequests.start(view, number)),
+                        () -> ProcedureFlow.withdraw(cluster, number));
         if (flow().begin(request, mode)) {
             follow(number);
         }
@@ -49,7 +49,7 @@ public record ProcedureClient(Session session, ClusterAccess cluster) {
         try {
             showCheck(number, true);
         } finally {
-            withdraw(number);
+            ProcedureFlow.withdraw(cluster, number);
         }
     }
 
@@ -59,19 +59,22 @@ public record ProcedureClient(Session session, ClusterAccess cluster) {
         boolean started = false;
         try {
             showCheck(number, false);
-            update(view -> ProcedureRequests.start(view, number));
+            ProcedureFlow.change(cluster, view -> ProcedureRequests.start(view, number));
             started = true;
         } finally {
             if (!started) {
-                withdraw(number);
+                ProcedureFlow.withdraw(cluster, number);
             }
         }
         follow(number);
     }
 
     private long request(ProcedureKind kind, Map<String, String> arguments) {
-        return update(view ->
-                        ProcedureRequests.check(view, kind, arguments, session.clock().instant()))
+        return ProcedureFlow.change(
+                        cluster,
+                        view ->
+                                ProcedureRequests.check(
+                                        view, kind, arguments, session.clock().instant()))
                 .run()
                 .orElseThrow()
                 .number();
@@ -112,31 +115,22 @@ public record ProcedureClient(Session session, ClusterAccess cluster) {
                 .map(name -> "the check of " + name);
     }
 
-    private void withdraw(long number) {
-        update(view ->
-                view.procedures()
-                                .run()
-                                .filter(run ->
-                                        run.number() == number && run.phase() == Phase.CHECKING)
-                                .isPresent()
-                        ? ProcedureRequests.cancel(view)
-                        : view.procedures());
-    }
-
     /** Ends a run of one of these kinds. */
     public void cancel(Set<ProcedureKind> kinds) {
-        update(view -> {
-            view.procedures()
-                    .active()
-                    .filter(run -> !kinds.contains(run.kind()))
-                    .ifPresent(run -> {
-                        throw new CtlException(
-                                "the "
-                                        + run.kind().title()
-                                        + " is in progress. Cancel it with its own command");
-                    });
-            return ProcedureRequests.cancel(view);
-        });
+        ProcedureFlow.change(
+                cluster,
+                view -> {
+                    view.procedures()
+                            .active()
+                            .filter(run -> !kinds.contains(run.kind()))
+                            .ifPresent(run -> {
+                                throw new CtlException(
+                                        "the "
+                                                + run.kind().title()
+                                                + " is in progress. Cancel it with its own command");
+                            });
+                    return ProcedureRequests.cancel(view);
+                });
         print("Cancelled.");
     }
 
@@ -162,12 +156,6 @@ public record ProcedureClient(Session session, ClusterAccess cluster) {
             throw new CtlException("the " + run.kind().title() + " was given up: " + run.detail());
         }
         return run;
-    }
-
-    private ProcedureState update(Function<ClusterView, ProcedureState> change) {
-        return ProcedureFlow.update(
-                () -> change.apply(cluster.read()),
-                next -> cluster.write(cluster.store().putProcedure(next)));
     }
 
     private ProcedureFlow flow() {

@@ -3,10 +3,15 @@ package io.kumki.ctl.procedure;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Session;
 import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureRefusedException;
+import io.kumki.dcs.cluster.ProcedureRequests;
+import io.kumki.dcs.cluster.ProcedureRun;
+import io.kumki.dcs.cluster.ProcedureState;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -131,5 +136,25 @@ public record ProcedureFlow(Session session) {
         } catch (ProcedureRefusedException e) {
             throw new CtlException(String.valueOf(e.getMessage()), e);
         }
+    }
+
+    /** Changes the key {@code procedure}, again if a member wrote in between. */
+    public static ProcedureState change(
+            ClusterAccess cluster, Function<ClusterView, ProcedureState> change) {
+        return update(
+                () -> change.apply(cluster.read()),
+                next -> cluster.write(cluster.store().putProcedure(next)));
+    }
+
+    /** Cancels this request, unless it has started or another one has replaced it. */
+    public static void withdraw(ClusterAccess cluster, long number) {
+        Predicate<ProcedureRun> open =
+                run -> run.number() == number && run.phase() == ProcedureRun.Phase.CHECKING;
+        change(
+                cluster,
+                view ->
+                        view.procedures().run().filter(open).isPresent()
+                                ? ProcedureRequests.cancel(view)
+                                : view.procedures());
     }
 }

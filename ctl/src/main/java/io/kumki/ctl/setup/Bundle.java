@@ -1,7 +1,5 @@
 package io.kumki.ctl.setup;
 
-import io.kumki.ctl.console.CtlException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -59,13 +57,5 @@ public record Bundle(
     @Override
     public List<Credentials> certificates() {
         return List.of(node, etcd);
-    }
-
-    /** Reads and checks a member's bundle, or throws a {@link CtlException}. */
-    public static Bundle read(Path file) {
-        if (BundleFile.read(file) instanceof Bundle member) {
-            return member;
-        }
-        throw new CtlException(file + " is the bundle of a witness. Use that of a member");
     }
 }

@@ -1,12 +1,12 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.tls.TlsIdentity;
 import io.kumki.ctl.console.CtlException;
 import java.io.IOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,10 +63,7 @@ public record ClusterDirectory(Path path) {
             throws IOException {
         Secrets secrets = new Secrets(Passwords.random(), storage.writtenIn(0));
         try {
-            Files.createDirectory(
-                    path,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectory(path, AtomicFiles.PRIVATE_DIRECTORY);
         } catch (FileAlreadyExistsException e) {
             throw new CtlException(
                     path

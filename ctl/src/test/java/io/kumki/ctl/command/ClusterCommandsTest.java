@@ -52,7 +52,9 @@ class ClusterCommandsTest {
                 false,
                 new TreeMap<>(),
                 Optional.empty(),
-                pause);
+                pause,
+                false,
+                false);
     }
 
     @Test

@@ -55,6 +55,8 @@ class MemberCommandsTest {
                 pending,
                 new TreeMap<>(),
                 restart,
+                false,
+                false,
                 false);
     }
 

@@ -32,7 +32,7 @@ record Workplace(Path home) {
     }
 
     Bundle bundle(String machine) {
-        return Bundle.read(file(machine));
+        return Bundle.class.cast(BundleFile.read(file(machine)));
     }
 
     Path installed(String path) {

@@ -1,5 +1,6 @@
 package io.kumki.dcs.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import java.util.TreeMap;
  *     them
  * @param currentSite the site of the leader that wrote this
  */
+@RecordBuilder
 public record ClusterStatus(
         Optional<Lsn> leaderLsn,
         SortedMap<String, Lsn> slots,
@@ -29,7 +31,8 @@ public record ClusterStatus(
         SortedMap<String, Lsn> lostSlots,
         Optional<String> remote,
         Optional<Writer> writer,
-        Optional<Site> currentSite) {
+        Optional<Site> currentSite)
+        implements ClusterStatusBuilder.With {
 
     /**
      * A member with its data. The data of a later cluster has another system identifier.
@@ -73,23 +76,7 @@ public record ClusterStatus(
 
     /** Returns a copy with the position of this leader. Another member's name is dropped. */
     public ClusterStatus withLeaderLsn(MemberName leader, Lsn lsn) {
-        return new ClusterStatus(
-                Optional.of(lsn),
-                slots,
-                retainSlots,
-                lostSlots,
-                remote,
-                writerIf(leader),
-                currentSite);
-    }
-
-    public ClusterStatus withWriter(Optional<Writer> other) {
-        return new ClusterStatus(
-                leaderLsn, slots, retainSlots, lostSlots, remote, other, currentSite);
-    }
-
-    public ClusterStatus withCurrentSite(Optional<Site> other) {
-        return new ClusterStatus(leaderLsn, slots, retainSlots, lostSlots, remote, writer, other);
+        return withLeaderLsn(Optional.of(lsn)).withWriter(writerIf(leader));
     }
 
     /** The writer, if it is this member. */

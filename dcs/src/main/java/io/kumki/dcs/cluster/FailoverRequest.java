@@ -1,5 +1,6 @@
 package io.kumki.dcs.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -18,6 +19,7 @@ import java.util.Optional;
  *     synchronous, instead of refusing
  * @param site where the next leader should be; a candidate overrides it
  */
+@RecordBuilder
 public record FailoverRequest(
         Optional<MemberName> leader,
         Optional<MemberName> candidate,
@@ -26,7 +28,8 @@ public record FailoverRequest(
         Optional<String> requestedBy,
         WaitLimit waitLimit,
         boolean preparesCandidate,
-        Optional<Site> site) {
+        Optional<Site> site)
+        implements FailoverRequestBuilder.With {
 
     public static final String PREPARE_CANDIDATE = "prepare_candidate";
 
@@ -53,51 +56,28 @@ public record FailoverRequest(
                 Optional.empty());
     }
 
-    /** A plain request, with the default wait. */
-    public FailoverRequest(
-            Optional<MemberName> leader,
-            Optional<MemberName> candidate,
-            Optional<String> scheduledAt,
-            long modRevision,
-            Optional<String> requestedBy) {
-        this(leader, candidate, scheduledAt, modRevision, requestedBy, WaitLimit.DEFAULT, false);
-    }
-
     /** A request of unknown origin. */
     public FailoverRequest(
             Optional<MemberName> leader,
             Optional<MemberName> candidate,
             Optional<String> scheduledAt,
             long modRevision) {
-        this(leader, candidate, scheduledAt, modRevision, Optional.empty());
+        this(
+                leader,
+                candidate,
+                scheduledAt,
+                modRevision,
+                Optional.empty(),
+                WaitLimit.DEFAULT,
+                false);
     }
 
     public static final FailoverRequest NONE =
             new FailoverRequest(Optional.empty(), Optional.empty(), Optional.empty(), 0);
 
-    public FailoverRequest withSite(Optional<Site> other) {
-        return new FailoverRequest(
-                leader,
-                candidate,
-                scheduledAt,
-                modRevision,
-                requestedBy,
-                waitLimit,
-                preparesCandidate,
-                other);
-    }
-
     /** Returns a copy with a candidate that the leader prepares. */
     public FailoverRequest preparing(MemberName member) {
-        return new FailoverRequest(
-                leader,
-                Optional.of(member),
-                scheduledAt,
-                modRevision,
-                requestedBy,
-                waitLimit,
-                true,
-                site);
+        return withCandidate(Optional.of(member)).withPreparesCandidate(true);
     }
 
     /** Whether this is a request at all. It needs a leader or a candidate. */

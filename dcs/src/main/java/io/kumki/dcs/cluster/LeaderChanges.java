@@ -87,15 +87,6 @@ public record LeaderChanges(
         public Resignation {
             phases = List.copyOf(phases);
         }
-
-        public Resignation(
-                MemberName member,
-                long term,
-                String reason,
-                Optional<Lsn> lastLsn,
-                List<Phase> phases) {
-            this(member, term, reason, lastLsn, phases, Optional.empty());
-        }
     }
 
     /** How long one step of a hand-over took, on the clock of the member that performed it. */

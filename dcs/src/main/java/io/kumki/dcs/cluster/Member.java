@@ -1,5 +1,6 @@
 package io.kumki.dcs.cluster;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
  * @param volumes its approximate free space; unknown for Patroni members
  * @param site its zone or data centre
  */
+@RecordBuilder
 public record Member(
         MemberName name,
         Addresses addresses,
@@ -25,7 +27,8 @@ public record Member(
         Tags tags,
         long leaseId,
         Volumes volumes,
-        Optional<Site> site) {
+        Optional<Site> site)
+        implements MemberBuilder.With {
 
     /** A member that doesn't report its volumes, and has no site. */
     public Member(
@@ -36,16 +39,6 @@ public record Member(
             Tags tags,
             long leaseId) {
         this(name, addresses, status, wal, tags, leaseId, Volumes.UNKNOWN, Optional.empty());
-    }
-
-    /** Returns a copy with these volumes. */
-    public Member withVolumes(Volumes other) {
-        return new Member(name, addresses, status, wal, tags, leaseId, other, site);
-    }
-
-    /** Returns a copy in this site. */
-    public Member withSite(Optional<Site> other) {
-        return new Member(name, addresses, status, wal, tags, leaseId, volumes, other);
     }
 
     /**
@@ -85,29 +78,6 @@ public record Member(
 
         public static final Status NONE = of(ServerState.NONE, ServerRole.NONE, "");
 
-        /** The status of a member that takes no part in fast failovers. */
-        public Status(
-                ServerState state,
-                ServerRole role,
-                String version,
-                boolean checkpointAfterPromoteDue,
-                boolean restartPending,
-                SortedMap<String, ParameterChange> pendingRestart,
-                Optional<ScheduledRestart> scheduledRestart,
-                boolean pause) {
-            this(
-                    state,
-                    role,
-                    version,
-                    checkpointAfterPromoteDue,
-                    restartPending,
-                    pendingRestart,
-                    scheduledRestart,
-                    pause,
-                    false,
-                    false);
-        }
-
         public Status {
             pendingRestart = Collections.unmodifiableSortedMap(new TreeMap<>(pendingRestart));
         }
@@ -123,7 +93,16 @@ public record Member(
 
         public static Status of(ServerState state, ServerRole role, String version) {
             return new Status(
-                    state, role, version, false, false, new TreeMap<>(), Optional.empty(), false);
+                    state,
+                    role,
+                    version,
+                    false,
+                    false,
+                    new TreeMap<>(),
+                    Optional.empty(),
+                    false,
+                    false,
+                    false);
         }
     }
 
@@ -152,20 +131,13 @@ public record Member(
 
     /** Returns a copy with this WAL position. */
     public Member at(Lsn location) {
-        return new Member(
-                name,
-                addresses,
-                status,
+        return withWal(
                 new WalProgress(
                         Optional.of(location),
                         wal.received(),
                         wal.replayed(),
                         wal.replicationState(),
-                        wal.timeline()),
-                tags,
-                leaseId,
-                volumes,
-                site);
+                        wal.timeline()));
     }
 
     /** A member of which only the REST address is known. */

@@ -157,9 +157,7 @@ public sealed interface SettingType {
         @Override
         public Duration read(@Nullable Object value) {
             Duration longest = Duration.ofSeconds(MAX_SECONDS);
-            return longEnough(value)
-                    .map(time -> time.compareTo(longest) > 0 ? longest : time)
-                    .orElse(standard);
+            return longEnough(value).map(time -> Durations.shorter(time, longest)).orElse(standard);
         }
 
         @Override

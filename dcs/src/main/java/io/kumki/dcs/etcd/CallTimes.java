@@ -1,6 +1,7 @@
 package io.kumki.dcs.etcd;
 
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
+import io.kumki.dcs.cluster.Durations;
 import java.time.Duration;
 
 /**
@@ -41,15 +42,17 @@ final class CallTimes {
             Timing timing, int round, boolean warm, int notAskedYet, Duration left) {
         Duration share = left.dividedBy(notAskedYet + 1L);
         if (round == 0 && !warm) {
-            return shorter(COLD_TRY, share);
+            return Durations.shorter(COLD_TRY, share);
         }
-        Duration base = shorter(LONGEST_FIRST_TRY, timing.ttl().dividedBy(10));
+        Duration base = Durations.shorter(LONGEST_FIRST_TRY, timing.ttl().dividedBy(10));
         Duration grown = base.multipliedBy(1L << Math.min(round, 6));
-        return shorter(left, round == 0 ? base : shorter(grown, longer(share, base)));
+        return Durations.shorter(
+                left, round == 0 ? base : Durations.shorter(grown, Durations.longer(share, base)));
     }
 
     static Duration pauseBefore(int round) {
-        return shorter(LONGEST_PAUSE, SHORTEST_PAUSE.multipliedBy(1L << Math.min(round - 1, 6)));
+        return Durations.shorter(
+                LONGEST_PAUSE, SHORTEST_PAUSE.multipliedBy(1L << Math.min(round - 1, 6)));
     }
 
     /**
@@ -58,14 +61,7 @@ final class CallTimes {
      * @param waits the number of earlier waits
      */
     static Duration waitForAddress(int waits) {
-        return shorter(LONGEST_PAUSE, SHORTEST_WAIT.multipliedBy(1L << Math.min(waits, 9)));
-    }
-
-    private static Duration shorter(Duration a, Duration b) {
-        return a.compareTo(b) <= 0 ? a : b;
-    }
-
-    private static Duration longer(Duration a, Duration b) {
-        return a.compareTo(b) >= 0 ? a : b;
+        return Durations.shorter(
+                LONGEST_PAUSE, SHORTEST_WAIT.multipliedBy(1L << Math.min(waits, 9)));
     }
 }

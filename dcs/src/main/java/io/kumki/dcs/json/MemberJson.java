@@ -263,7 +263,8 @@ public final class MemberJson {
         return fields;
     }
 
-    private static Map<String, @Nullable Object> reasons(
+    /** The field {@code pending_restart_reason}, which the REST API has too. */
+    public static Map<String, @Nullable Object> reasons(
             SortedMap<String, ParameterChange> changes) {
         Map<String, @Nullable Object> reasons = new LinkedHashMap<>();
         changes.forEach((parameter, change) -> {

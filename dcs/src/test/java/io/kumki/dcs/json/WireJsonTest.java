@@ -77,7 +77,9 @@ class WireJsonTest {
                                                         Optional.of("15.4"),
                                                         OptionalInt.of(30),
                                                         true))),
-                                true),
+                                true,
+                                false,
+                                false),
                         new WalProgress(
                                 Optional.of(new Lsn(67108864)),
                                 Optional.empty(),

@@ -1,11 +1,11 @@
 package io.kumki.ha.election;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.keys.RollbackMark;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.sync.FailedPromotions;
 import java.time.Duration;

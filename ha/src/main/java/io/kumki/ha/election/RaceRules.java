@@ -13,6 +13,7 @@ import static io.kumki.ha.keys.OtherMembers.answers;
 import static io.kumki.ha.keys.Requests.askedToStepDown;
 
 import io.kumki.dcs.cluster.ClusterStatus;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Ranking;
@@ -24,7 +25,6 @@ import io.kumki.ha.keys.EtcdRollback;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.SyncKey;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.ElectionMemory;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.PeerAnswer;
@@ -228,10 +228,7 @@ final class RaceRules {
         }
         Duration vacant = s.since(vacancy.sinceNanos());
         Duration quarter = s.settings().timing().ttl().dividedBy(4);
-        Duration bound =
-                quarter.compareTo(SHORTEST_WAIT_FOR_FLOWING_WAL) > 0
-                        ? quarter
-                        : SHORTEST_WAIT_FOR_FLOWING_WAL;
+        Duration bound = Durations.longer(quarter, SHORTEST_WAIT_FOR_FLOWING_WAL);
         if (grew && vacant.compareTo(bound) < 0) {
             return Optional.of(
                     no(

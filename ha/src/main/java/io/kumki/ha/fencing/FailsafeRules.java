@@ -1,11 +1,11 @@
 package io.kumki.ha.fencing;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.slots.SlotPlan;
@@ -82,7 +82,7 @@ public final class FailsafeRules {
     /** Allows for a slow network, within what is left of the lease. */
     private static Duration limit(Situation s, Duration left) {
         Duration half = s.settings().timing().retryTimeout().dividedBy(2);
-        Duration patient = half.compareTo(ROUND) > 0 ? half : ROUND;
+        Duration patient = Durations.longer(half, ROUND);
         return Durations.shorter(patient, left);
     }
 

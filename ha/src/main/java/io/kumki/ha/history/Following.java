@@ -14,6 +14,8 @@ import io.kumki.ha.model.StandbyTarget;
 import io.kumki.ha.model.Upstream;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /** Which server a standby follows. */
@@ -196,5 +198,18 @@ public final class Following {
 
     private static boolean isUp(ServerState state) {
         return state.is(ServerState.RUNNING, ServerState.STARTING, ServerState.RESTARTING);
+    }
+
+    /** The standbys between this member and the leader, the nearest first. */
+    public static List<Member> feeders(Situation s) {
+        List<Member> chain = new ArrayList<>();
+        Optional<Member> next = feeder(s.me(), s.self().tags(), s.cluster());
+        while (next.isPresent()
+                && !s.cluster().leadership().heldBy(next.get().name())
+                && chain.size() <= s.cluster().members().size()) {
+            chain.add(next.get());
+            next = feeder(next.get().name(), next.get().tags(), s.cluster());
+        }
+        return chain;
     }
 }

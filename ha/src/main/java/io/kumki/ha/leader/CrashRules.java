@@ -1,5 +1,6 @@
 package io.kumki.ha.leader;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.election.Candidates;
@@ -9,7 +10,6 @@ import io.kumki.ha.keys.SyncKey;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Crashes;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.Health;
 import io.kumki.ha.model.Health.Cause;
 import io.kumki.ha.model.LeaderMemory.StepDown;

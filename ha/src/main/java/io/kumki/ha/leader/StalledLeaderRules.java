@@ -1,5 +1,6 @@
 package io.kumki.ha.leader;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.ha.election.Candidates;
@@ -8,7 +9,6 @@ import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.Requests;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.Stall;
 import java.time.Duration;

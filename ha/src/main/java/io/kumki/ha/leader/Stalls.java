@@ -1,8 +1,8 @@
 package io.kumki.ha.leader;
 
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.ha.keys.OtherMembers;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.LeaderMemory;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.Stall;

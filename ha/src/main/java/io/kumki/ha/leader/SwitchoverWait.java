@@ -1,6 +1,7 @@
 package io.kumki.ha.leader;
 
 import io.kumki.dcs.cluster.ApplicationNames;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -9,7 +10,6 @@ import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.SyncKey;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.LeaderMemory.Preparation;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Moment;

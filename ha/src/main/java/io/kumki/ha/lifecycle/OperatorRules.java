@@ -1,5 +1,6 @@
 package io.kumki.ha.lifecycle;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.fencing.LeaseGapRules;
@@ -9,7 +10,6 @@ import io.kumki.ha.keys.EtcdRollback;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.CommandRefusal;
 import io.kumki.ha.model.Decision;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Moment;
 import io.kumki.ha.model.Operation;

@@ -1,5 +1,6 @@
 package io.kumki.ha.lifecycle;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.ha.election.LongVacancy;
@@ -191,7 +192,7 @@ public final class RecoveryRules {
                         ? "the primary was stopped cleanly, and this member holds the leader key"
                         : "the primary is down; this member still holds the leader key, so no other member was promoted",
                 new Operation.StartPrimary(
-                        left.compareTo(MINIMUM_START) > 0 ? left : MINIMUM_START,
+                        Durations.longer(left, MINIMUM_START),
                         !control.isShutDownPrimary(),
                         memory.leader().wasVacant()));
     }

@@ -1,5 +1,6 @@
 package io.kumki.ha.lifecycle;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.ha.election.FinalVotes;
 import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.history.EarlierCopy;
@@ -90,7 +91,7 @@ public final class StoreSilenceRules {
                                     + untilStop.toMillis()
                                     + " ms",
                             s.memory())
-                    .after(untilStop.compareTo(RETRY) < 0 ? untilStop : RETRY);
+                    .after(Durations.shorter(untilStop, RETRY));
         }
         if (s.ongoing().isPresent()) {
             return Decision.of(

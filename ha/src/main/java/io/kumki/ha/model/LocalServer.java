@@ -154,34 +154,6 @@ public record LocalServer(
             boolean demoted)
             implements LocalServerControlDataBuilder.With {
 
-        /** Neither restored by hand nor marked. */
-        public ControlData(
-                String systemIdentifier,
-                ClusterState state,
-                int timeline,
-                Lsn checkpointLsn,
-                Lsn minRecoveryEnd,
-                int minRecoveryEndTimeline,
-                boolean standbySignal,
-                boolean alone,
-                boolean backupLabel,
-                boolean canRewind) {
-            this(
-                    systemIdentifier,
-                    state,
-                    timeline,
-                    checkpointLsn,
-                    minRecoveryEnd,
-                    minRecoveryEndTimeline,
-                    standbySignal,
-                    alone,
-                    backupLabel,
-                    canRewind,
-                    false,
-                    false,
-                    false);
-        }
-
         /** A copy for a backup that was restored by hand. */
         public ControlData asRestored() {
             return withRestored(true);
@@ -273,32 +245,6 @@ public record LocalServer(
                 slots = List.copyOf(slots);
             }
 
-            /** An ordinary standby, which confirms commits. */
-            public Standby(
-                    ServerInfo info,
-                    int timeline,
-                    Lsn receivedLsn,
-                    Lsn replayedLsn,
-                    Optional<String> replayedTimestamp,
-                    boolean replayPaused,
-                    Optional<Receiver> receiver,
-                    boolean restoreCommand,
-                    boolean delayed,
-                    List<Slot> slots) {
-                this(
-                        info,
-                        timeline,
-                        receivedLsn,
-                        replayedLsn,
-                        replayedTimestamp,
-                        replayPaused,
-                        receiver,
-                        restoreCommand,
-                        delayed,
-                        slots,
-                        true);
-            }
-
             /** The end of this standby's WAL. */
             public Lsn position() {
                 return receivedLsn.max(replayedLsn);
@@ -325,27 +271,6 @@ public record LocalServer(
 
         public ServerInfo {
             senders = List.copyOf(senders);
-        }
-
-        /** Without open transactions. */
-        public ServerInfo(
-                String postmasterStartTime,
-                int version,
-                List<Sender> senders,
-                SyncSetting sync,
-                String memoryStart) {
-            this(postmasterStartTime, version, senders, sync, memoryStart, Optional.empty());
-        }
-
-        /** Without the start time of its processes. */
-        public ServerInfo(
-                String postmasterStartTime, int version, List<Sender> senders, SyncSetting sync) {
-            this(postmasterStartTime, version, senders, sync, "");
-        }
-
-        /** A server that demands nothing of its standbys. */
-        public ServerInfo(String postmasterStartTime, int version, List<Sender> senders) {
-            this(postmasterStartTime, version, senders, SyncSetting.NONE);
         }
     }
 
@@ -448,13 +373,6 @@ public record LocalServer(
             SYNCED,
             /** Any other logical slot on a standby that synchronises slots. */
             UNSYNCED
-        }
-
-        /** A physical slot. */
-        public static Slot physical(
-                String name, boolean active, Lsn restartLsn, boolean xmin, String walStatus) {
-            return new Slot(
-                    name, false, "", "", active, restartLsn, Lsn.ZERO, xmin, walStatus, Sync.NONE);
         }
     }
 

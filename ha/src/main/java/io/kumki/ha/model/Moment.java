@@ -1,5 +1,6 @@
 package io.kumki.ha.model;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.WaitLimit;
 import java.time.Duration;
 import java.util.Optional;

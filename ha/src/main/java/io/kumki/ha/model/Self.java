@@ -45,43 +45,6 @@ public record Self(
         boolean newcomer)
         implements SelfBuilder.With {
 
-    /** A member that is fit to lead. */
-    public Self(
-            MemberName name,
-            Member.Addresses addresses,
-            Tags tags,
-            boolean mayBootstrap,
-            boolean clonesWithoutSource,
-            RejoinPolicy rejoin,
-            SlotPolicy slots) {
-        this(
-                name,
-                addresses,
-                tags,
-                mayBootstrap,
-                clonesWithoutSource,
-                rejoin,
-                slots,
-                Optional.empty(),
-                Optional.empty(),
-                false,
-                Optional.empty(),
-                "CLUSTER",
-                Optional.empty(),
-                false);
-    }
-
-    /** Fit to lead, without a replica method that needs no source. */
-    public Self(
-            MemberName name,
-            Member.Addresses addresses,
-            Tags tags,
-            boolean mayBootstrap,
-            RejoinPolicy rejoin,
-            SlotPolicy slots) {
-        this(name, addresses, tags, mayBootstrap, false, rejoin, slots);
-    }
-
     /** Why it must not be promoted, and why its primary must stop. */
     public Self withUnfit(Optional<String> promotion, Optional<String> primary) {
         return withUnfit(promotion).withUnguarded(primary);

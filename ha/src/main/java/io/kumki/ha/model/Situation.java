@@ -2,6 +2,7 @@ package io.kumki.ha.model;
 
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
@@ -194,14 +195,14 @@ public record Situation(
      */
     public Duration stopMargin() {
         Duration quarter = settings.timing().ttl().dividedBy(4);
-        Duration margin = quarter.compareTo(MAX_STOP_MARGIN) < 0 ? quarter : MAX_STOP_MARGIN;
+        Duration margin = Durations.shorter(quarter, MAX_STOP_MARGIN);
         if (!lease.endsWithReset() || lease.provenNanos().isEmpty()) {
             return margin;
         }
         long counts = lease.resetAtNanos().getAsLong() - lease.provenNanos().getAsLong();
         Duration half = Duration.ofNanos(counts).minus(settings.timing().loopWait()).dividedBy(2);
         Duration atMost = half.isNegative() ? Duration.ZERO : half;
-        return margin.compareTo(atMost) < 0 ? margin : atMost;
+        return Durations.shorter(margin, atMost);
     }
 
     private static final Duration MAX_STOP_MARGIN = Duration.ofSeconds(5);

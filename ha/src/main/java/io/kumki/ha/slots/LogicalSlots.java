@@ -3,7 +3,6 @@ package io.kumki.ha.slots;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.ha.history.Following;
 import io.kumki.ha.model.LocalServer;
@@ -13,7 +12,6 @@ import io.kumki.ha.model.SlotChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -125,17 +123,8 @@ public final class LogicalSlots {
 
     /** The slot at the primary by which this server, or the first one of its cascade, streams. */
     private static String heldThrough(Situation s) {
-        MemberName below = s.me();
-        Optional<Member> feeder = Following.feeder(s.me(), s.self().tags(), s.cluster());
-        for (int hops = 0; feeder.isPresent() && hops <= s.cluster().members().size(); hops++) {
-            Member member = feeder.get();
-            if (s.cluster().leadership().heldBy(member.name())) {
-                break;
-            }
-            below = member.name();
-            feeder = Following.feeder(member.name(), member.tags(), s.cluster());
-        }
-        return SlotNames.of(below);
+        List<Member> feeders = Following.feeders(s);
+        return SlotNames.of(feeders.isEmpty() ? s.me() : feeders.getLast().name());
     }
 
     /** What this standby lacks and the primary has, so that it can be copied. */

@@ -1,6 +1,5 @@
 package io.kumki.ha.slots;
 
-import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.ha.history.Following;
 import io.kumki.ha.model.PermanentSlot;
@@ -9,7 +8,6 @@ import io.kumki.ha.model.SlotChange;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -101,23 +99,9 @@ final class PermanentSlots {
     }
 
     private static boolean withoutStream(Situation s) {
-        if (s.iHoldKey()) {
-            return false;
-        }
-        if (s.self().tags().nostream()) {
-            return true;
-        }
-        Optional<Member> feeder = Following.feeder(s.me(), s.self().tags(), s.cluster());
-        for (int hops = 0; feeder.isPresent() && hops <= s.cluster().members().size(); hops++) {
-            Member member = feeder.get();
-            if (s.cluster().leadership().heldBy(member.name())) {
-                return false;
-            }
-            if (member.tags().nostream()) {
-                return true;
-            }
-            feeder = Following.feeder(member.name(), member.tags(), s.cluster());
-        }
-        return false;
+        return !s.iHoldKey()
+                && (s.self().tags().nostream()
+                        || Following.feeders(s).stream()
+                                .anyMatch(member -> member.tags().nostream()));
     }
 }

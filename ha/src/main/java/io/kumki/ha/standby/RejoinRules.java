@@ -1,5 +1,6 @@
 package io.kumki.ha.standby;
 
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.ha.history.Comparison;
 import io.kumki.ha.history.Following;
@@ -9,7 +10,6 @@ import io.kumki.ha.history.WalOrigin;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Divergence;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.ControlData;
 import io.kumki.ha.model.Operation;

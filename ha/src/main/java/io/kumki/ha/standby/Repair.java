@@ -1,6 +1,7 @@
 package io.kumki.ha.standby;
 
 import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.ha.history.Comparison;
@@ -10,7 +11,6 @@ import io.kumki.ha.model.Action;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Divergence;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.Self;
 import io.kumki.ha.model.Situation;

@@ -39,7 +39,8 @@ class CrashesTest {
                         150004,
                         List.of(),
                         LocalServer.SyncSetting.NONE,
-                        memoryStart);
+                        memoryStart,
+                        Optional.empty());
         return leader().answers(
                         new LocalServer.Answer.Primary(info, 2, Situations.POSITION, List.of()));
     }

@@ -83,7 +83,7 @@ class RehearsalTest {
             return new Standby(
                     name,
                     random.nextInt(10) > 0,
-                    random.nextInt(4) == 0 ? answer.impairedBy("no room") : answer);
+                    random.nextInt(4) == 0 ? answer.withImpaired(Optional.of("no room")) : answer);
         }
 
         Report report(ClusterView view) {

@@ -81,7 +81,7 @@ public final class WalFetchRows {
                 row("it doesn't say whose WAL it has", candidate().heard("n3", peer(1001)), WINS),
                 row(
                         "its own WAL is damaged",
-                        candidate().heard("n3", other(1001).unableTo("damaged")),
+                        candidate().heard("n3", other(1001).withUnable(Optional.of("damaged"))),
                         WINS),
                 row(
                         "the WAL is on its way",

@@ -9,6 +9,7 @@ import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.Sender;
 import io.kumki.ha.model.LocalServer.ServerInfo;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -79,7 +80,10 @@ class LeaderKeyAdoptionTest {
                 new ServerInfo(
                         "2026-01-01 00:00:00.000000+00:00",
                         150_000,
-                        standby.isEmpty() ? List.of() : List.of(sender));
+                        standby.isEmpty() ? List.of() : List.of(sender),
+                        SyncSetting.NONE,
+                        "",
+                        Optional.empty());
         return Situations.leader().answers(new Answer.Primary(info, 2, new Lsn(1000), List.of()));
     }
 

@@ -63,7 +63,8 @@ public final class TimelineRows {
                 Optional.empty(),
                 restoreCommand,
                 false,
-                List.of());
+                List.of(),
+                true);
     }
 
     private static Situations race() {
@@ -126,7 +127,7 @@ public final class TimelineRows {
     }
 
     private static PeerAnswer.Reached foreignPeer() {
-        return peer(false, 5000, 3, Tags.NONE).onForeignTimeline("a test restore");
+        return peer(false, 5000, 3, Tags.NONE).withForeignTimeline(Optional.of("a test restore"));
     }
 
     private static Situations elected() {

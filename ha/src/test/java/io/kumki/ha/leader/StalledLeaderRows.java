@@ -133,7 +133,7 @@ public final class StalledLeaderRows {
                 row(
                         "the same, and all volumes are full",
                         triedCleanly(fast(Cause.FULL, 3))
-                                .heard("n2", peer(1000).impairedBy("no room")),
+                                .heard("n2", peer(1000).withImpaired(Optional.of("no room"))),
                         "leader.holds-lock"),
                 row(
                         "stopped for its trouble, and the synchronous standby lacks the last record",
@@ -145,7 +145,8 @@ public final class StalledLeaderRows {
                         "switchover.takes-lead-back"),
                 row(
                         "all volumes are full",
-                        fast(Cause.FULL, 3).heard("n2", peer(1000).impairedBy("no room")),
+                        fast(Cause.FULL, 3)
+                                .heard("n2", peer(1000).withImpaired(Optional.of("no room"))),
                         "leader.holds-lock"));
     }
 

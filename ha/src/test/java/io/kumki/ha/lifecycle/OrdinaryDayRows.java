@@ -228,7 +228,7 @@ public final class OrdinaryDayRows {
                         standbyAnswer(
                                 1000,
                                 false,
-                                LocalServer.Slot.physical("n1", false, POSITION, false, "")));
+                                Situations.physicalSlot("n1", false, POSITION, false, "")));
     }
 
     private static ClusterStatus status(String name, Optional<Lsn> shutdown) {

@@ -113,7 +113,7 @@ public final class RecoveryRows {
 
     private static Stream<Arguments> crashLoops() {
         PeerAnswer better = peer(1000);
-        PeerAnswer asBad = peer(1000).impairedBy("its server crashed 3 times");
+        PeerAnswer asBad = peer(1000).withImpaired(Optional.of("its server crashed 3 times"));
         var noSpace = Health.Cause.Kind.NO_ROOM;
         return Stream.of(
                 row(
@@ -282,7 +282,7 @@ public final class RecoveryRows {
                                                         1000,
                                                         2,
                                                         Tags.of(Map.of("failover_priority", 2)))
-                                                .impairedBy("no room")),
+                                                .withImpaired(Optional.of("no room"))),
                         "election.wins"));
     }
 

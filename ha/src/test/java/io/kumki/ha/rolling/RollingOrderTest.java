@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.RoutinePlans;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.procedure.JobFacts;
 import io.kumki.ha.procedure.Runs;
@@ -141,7 +142,12 @@ class RollingOrderTest {
                                 Situations.standbyAnswer(1000, true)
                                         .withInfo(
                                                 new LocalServer.ServerInfo(
-                                                        start, 150_020, List.of())))
+                                                        start,
+                                                        150_020,
+                                                        List.of(),
+                                                        SyncSetting.NONE,
+                                                        "",
+                                                        Optional.empty())))
                         .get();
         return s.withServer(s.server().withPendingRestart(pending));
     }

@@ -39,9 +39,12 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(10)
 class PermanentSlotsTest {
 
-    private static final Slot N1 = Slot.physical("n1", false, new Lsn(900), false, "reserved");
-    private static final Slot N2 = Slot.physical("n2", true, new Lsn(900), false, "reserved");
-    private static final Slot N3 = Slot.physical("n3", false, new Lsn(900), false, "reserved");
+    private static final Slot N1 =
+            Situations.physicalSlot("n1", false, new Lsn(900), false, "reserved");
+    private static final Slot N2 =
+            Situations.physicalSlot("n2", true, new Lsn(900), false, "reserved");
+    private static final Slot N3 =
+            Situations.physicalSlot("n3", false, new Lsn(900), false, "reserved");
     private static final Logical APP = new Logical("app", "pgoutput");
     private static final long SECOND = Duration.ofSeconds(1).toNanos();
 

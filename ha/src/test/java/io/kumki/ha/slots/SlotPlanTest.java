@@ -14,6 +14,7 @@ import io.kumki.ha.Situations;
 import io.kumki.ha.history.FollowingTest;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Slot;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.SlotChange;
 import io.kumki.ha.model.SlotUse;
@@ -86,7 +87,14 @@ class SlotPlanTest {
                         Lsn.ZERO,
                         Lsn.ZERO,
                         "");
-        var info = new LocalServer.ServerInfo("2026-01-01", 150004, List.of(copies));
+        var info =
+                new LocalServer.ServerInfo(
+                        "2026-01-01",
+                        150004,
+                        List.of(copies),
+                        SyncSetting.NONE,
+                        "",
+                        Optional.empty());
         var primary = new LocalServer.Answer.Primary(info, 2, new Lsn(1000), List.of(table));
         assertThat(IdleSlots.refresh(leader().answers(primary).get()).idle()).isEmpty();
     }
@@ -321,6 +329,6 @@ class SlotPlanTest {
 
     private static Slot slot(
             String name, boolean active, long restart, boolean xmin, String walStatus) {
-        return Slot.physical(name, active, new Lsn(restart), xmin, walStatus);
+        return Situations.physicalSlot(name, active, new Lsn(restart), xmin, walStatus);
     }
 }

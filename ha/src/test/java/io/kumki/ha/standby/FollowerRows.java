@@ -541,6 +541,8 @@ public final class FollowerRows {
                         false,
                         status.pendingRestart(),
                         Optional.empty(),
+                        false,
+                        false,
                         false),
                 old.wal(),
                 old.tags(),

@@ -13,6 +13,7 @@ import io.kumki.ha.sync.SyncSteps.Step;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -145,7 +146,9 @@ class SiteChoiceTest {
                                 150004,
                                 idle.info().senders(),
                                 new LocalServer.SyncSetting(
-                                        "n2", true, idle.info().sync().confirmation(), false)),
+                                        "n2", true, idle.info().sync().confirmation(), false),
+                                "",
+                                Optional.empty()),
                         idle.timeline(),
                         idle.flushedLsn(),
                         List.of());

@@ -230,7 +230,9 @@ class StrictGateTest {
                         info.postmasterStartTime(),
                         info.version(),
                         senders,
-                        new SyncSetting(demand, true)),
+                        new SyncSetting(demand, true),
+                        "",
+                        Optional.empty()),
                 2,
                 new Lsn(1000),
                 List.of());

@@ -51,7 +51,9 @@ class StrictNamesTest {
                         "",
                         Situations.INFO.version(),
                         Situations.INFO.senders(),
-                        new LocalServer.SyncSetting(inForce, true));
+                        new LocalServer.SyncSetting(inForce, true),
+                        "",
+                        Optional.empty());
         var primary = new LocalServer.Answer.Primary(info, 2, Situations.POSITION, List.of());
 
         assertThat(setting(Situations.leader().without("n3").answers(primary))).endsWith(",n2,n3)");
@@ -83,7 +85,9 @@ class StrictNamesTest {
                         "",
                         Situations.INFO.version(),
                         List.of(senders),
-                        new LocalServer.SyncSetting(inForce, true));
+                        new LocalServer.SyncSetting(inForce, true),
+                        "",
+                        Optional.empty());
         return new LocalServer.Answer.Primary(info, 2, Situations.POSITION, List.of());
     }
 

@@ -169,7 +169,9 @@ class SyncSafetyTest {
                         info.postmasterStartTime(),
                         info.version(),
                         info.senders(),
-                        new LocalServer.SyncSetting(info.sync().inForce(), true)),
+                        new LocalServer.SyncSetting(info.sync().inForce(), true),
+                        "",
+                        Optional.empty()),
                 primary.timeline(),
                 primary.flushedLsn(),
                 List.copyOf(primary.slots()));

@@ -362,7 +362,9 @@ class SyncStandbysTest {
                         "2026-01-01 00:00:00.000000+00:00",
                         150004,
                         rows,
-                        new LocalServer.SyncSetting("", false, confirmation, commitsWait)),
+                        new LocalServer.SyncSetting("", false, confirmation, commitsWait),
+                        "",
+                        Optional.empty()),
                 2,
                 new Lsn(1000),
                 List.of());

@@ -389,7 +389,9 @@ final class SyncWorld {
                         started,
                         150004,
                         senders,
-                        new LocalServer.SyncSetting(names, checkpointerKnows.equals(names)));
+                        new LocalServer.SyncSetting(names, checkpointerKnows.equals(names)),
+                        "",
+                        Optional.empty());
         return s.answers(new Answer.Primary(info, 2, new Lsn(end), List.of()))
                 .set("synchronous_mode", mode.equals("off") ? (Object) false : mode)
                 .set("synchronous_mode_strict", strict)

@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.ShownRole;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.json.MemberJson;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -165,9 +166,7 @@ public final class ClusterDocument {
             fields.put("pending_restart", true);
         }
         if (!member.pendingRestart().isEmpty()) {
-            fields.put(
-                    "pending_restart_reason",
-                    StatusDocument.pendingRestart(member.pendingRestart()));
+            fields.put("pending_restart_reason", MemberJson.reasons(member.pendingRestart()));
         }
         member.scheduledRestart()
                 .ifPresent(restart ->

@@ -2,9 +2,9 @@ package io.kumki.restapi.documents;
 
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Lsn;
-import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.dcs.json.MemberJson;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeSnapshot.Wal;
@@ -13,7 +13,6 @@ import io.kumki.restapi.probes.Probes;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -134,7 +133,8 @@ public final class StatusDocument {
                 .ifPresent(id -> document.put("database_system_identifier", id));
         if (!node.server().pendingRestart().isEmpty()) {
             document.put("pending_restart", true);
-            document.put("pending_restart_reason", pendingRestart(node.server().pendingRestart()));
+            document.put(
+                    "pending_restart_reason", MemberJson.reasons(node.server().pendingRestart()));
         }
         if (!node.server().parameterProblems().isEmpty()) {
             document.put("parameter_problems", node.server().parameterProblems());
@@ -210,18 +210,6 @@ public final class StatusDocument {
         fields.put("total_bytes", volume.totalBytes());
         volume.fullIn().ifPresent(time -> fields.put("full_in_minutes", time.toMinutes()));
         return fields;
-    }
-
-    static SortedMap<String, Map<String, String>> pendingRestart(
-            SortedMap<String, ParameterChange> changes) {
-        SortedMap<String, Map<String, String>> reasons = new TreeMap<>();
-        changes.forEach((parameter, change) -> {
-            Map<String, String> values = new LinkedHashMap<>();
-            values.put("old_value", change.oldValue());
-            values.put("new_value", change.newValue());
-            reasons.put(parameter, values);
-        });
-        return reasons;
     }
 
     /**

@@ -107,8 +107,13 @@ class MetricsTest {
                                                                         Duration.ofMinutes(7))))),
                                         3,
                                         Optional.of("no room"),
+                                        Optional.empty(),
                                         Optional.of("it crashes"),
-                                        List.of("n1", "n2")));
+                                        List.of("n1", "n2"),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty()));
         assertThat(write(node).lines())
                 .contains(
                         "kumki_multiple_primaries{name=\"n1\",scope=\"demo\"} 2.0",
@@ -205,7 +210,12 @@ class MetricsTest {
                                             0,
                                             Optional.empty(),
                                             Optional.empty(),
-                                            List.of()));
+                                            Optional.empty(),
+                                            List.of(),
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            Optional.empty(),
+                                            Optional.empty()));
             assertThat(api.get("/metrics").body())
                     .containsPattern("kumki_archiver_stuck\\{.*} 1.0");
             assertThat(api.get("/patroni").body())

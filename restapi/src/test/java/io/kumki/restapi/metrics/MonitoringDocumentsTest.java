@@ -11,6 +11,7 @@ import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.FakeNode;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.Nodes;
+import io.kumki.restapi.VerificationStatus;
 import io.kumki.restapi.http.Json;
 import io.kumki.restapi.probes.Probes;
 import io.kumki.restapi.routes.CitusRoutesTest;
@@ -154,7 +155,12 @@ class MonitoringDocumentsTest {
                                         0,
                                         Optional.empty(),
                                         Optional.empty(),
-                                        List.of()));
+                                        Optional.empty(),
+                                        List.of(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty()));
         FakeNode node = new FakeNode();
         node.snapshot = full;
         node.dumps =
@@ -177,7 +183,10 @@ class MonitoringDocumentsTest {
                                 Instant.EPOCH,
                                 Optional.empty(),
                                 Optional.empty(),
-                                Optional.empty()));
+                                Optional.empty(),
+                                true,
+                                Optional.empty(),
+                                VerificationStatus.NONE));
         node.citus = CitusRoutesTest.coordinator(Set.of(0, 1));
         String text =
                 new RestMeter(node)

@@ -94,7 +94,12 @@ class HealthcheckTest {
                                 0,
                                 Optional.empty(),
                                 Optional.empty(),
-                                List.of()));
+                                Optional.empty(),
+                                List.of(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty(),
+                                Optional.empty()));
     }
 
     private static Result check(Api api, String what) {

@@ -135,7 +135,10 @@ class BackupRoutesTest {
                         THEN.plusSeconds(60),
                         Optional.of(THEN),
                         Optional.of(new BackupStatus.Running(THEN, OptionalInt.of(42))),
-                        Optional.of("no such bucket"));
+                        Optional.of("no such bucket"),
+                        true,
+                        Optional.empty(),
+                        VerificationStatus.NONE);
 
         @Override
         public VerificationControl verifications() {

@@ -6,6 +6,7 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.restapi.NodeControl.Candidacy;
 import io.kumki.restapi.Nodes;
 import io.kumki.restapi.server.Api;
@@ -161,7 +162,9 @@ class FailoverTest {
                                 Optional.of(Nodes.N2),
                                 Optional.empty(),
                                 0,
-                                Optional.of("127.0.0.1")),
+                                Optional.of("127.0.0.1"),
+                                WaitLimit.DEFAULT,
+                                false),
                         "wake");
     }
 
@@ -277,7 +280,9 @@ class FailoverTest {
                                 Optional.empty(),
                                 Optional.of("2030-01-01T10:00:00+05:30"),
                                 0,
-                                Optional.of("127.0.0.1")),
+                                Optional.of("127.0.0.1"),
+                                WaitLimit.DEFAULT,
+                                false),
                         "wake");
         assertThat(api.get("/cluster").body())
                 .contains(

@@ -2,8 +2,6 @@ package io.kumki.agent.config.check;
 
 import io.kumki.config.HostPort;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -32,14 +30,7 @@ interface MachineQueries {
 
             @Override
             public boolean answers(HostPort address) {
-                try (Socket socket = new Socket()) {
-                    socket.connect(
-                            new InetSocketAddress(address.host(), address.port()),
-                            (int) CONNECT.toMillis());
-                    return true;
-                } catch (IOException e) {
-                    return false; // nothing listens there, or the host doesn't exist
-                }
+                return address.answers(CONNECT);
             }
 
             @Override

@@ -9,7 +9,6 @@ import io.kumki.config.schema.PostgresKey;
 import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
-import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.SettingType.LoopTime;
 import io.kumki.dcs.cluster.SettingsCheck;
@@ -74,12 +73,6 @@ public record EffectiveConfig(
                 .filter(ConfigWarning.Parameter.class::isInstance)
                 .map(ConfigWarning::text)
                 .toList();
-    }
-
-    /** See {@link #merge(NodeConfig, Map)}. */
-    public static EffectiveConfig merge(NodeConfig local, DynamicConfig dynamic)
-            throws RefusedConfigException {
-        return merge(local, dynamic.values());
     }
 
     /**

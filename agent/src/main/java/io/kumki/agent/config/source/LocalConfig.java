@@ -51,11 +51,6 @@ public record LocalConfig(
         this.warnings = List.copyOf(warnings);
     }
 
-    /** All of it from one source. */
-    public LocalConfig(String source, Map<String, @Nullable Object> tree, List<String> warnings) {
-        this(source, tree, new TreeMap<>(), List.of(), List.of(), warnings, Optional.empty());
-    }
-
     /** Whether it is that of one server without etcd. */
     boolean standalone() {
         return image.filter(ImageSetup::standalone).isPresent();

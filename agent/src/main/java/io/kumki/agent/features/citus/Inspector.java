@@ -4,6 +4,7 @@ import io.kumki.agent.time.Deadline;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.MemberName;
 import java.time.Duration;
 import java.util.List;
@@ -75,9 +76,7 @@ final class Inspector {
                     Deadline.in(
                             groups.values().stream()
                                     .map(view -> view.settings().timing().ttl())
-                                    .reduce(
-                                            Duration.ZERO,
-                                            (one, other) -> one.compareTo(other) > 0 ? one : other)
+                                    .reduce(Duration.ZERO, Durations::longer)
                                     .multipliedBy(2));
             work.startSoon(() -> inspect(groups, true));
             return;

@@ -160,10 +160,7 @@ record DumpRun(
     private void createDirectory() throws IOException {
         Path directory = settings.directory();
         if (!Files.isDirectory(directory)) {
-            Files.createDirectories(
-                    directory,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectories(directory, AtomicFiles.PRIVATE_DIRECTORY);
         }
         if (directory.toRealPath().startsWith(local.config().files().dataDir().toRealPath())) {
             throw new IOException(

@@ -1,5 +1,6 @@
 package io.kumki.agent.features.image;
 
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.config.environment.ImageFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /** What a container's file system shows: mounts, limits and the user. Calls block. */
 record Container(Path root) {
@@ -108,11 +108,6 @@ record Container(Path root) {
 
     /** The entries of a directory, sorted; none if it doesn't exist. */
     static List<Path> list(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            return List.of();
-        }
-        try (Stream<Path> entries = Files.list(directory)) {
-            return entries.sorted().toList();
-        }
+        return Files.isDirectory(directory) ? ClusterLinks.entries(directory) : List.of();
     }
 }

@@ -10,7 +10,6 @@ import io.kumki.dcs.json.JsonText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -26,9 +25,7 @@ public final class ImageVolume {
     public static void prepare(NodeConfig node, PostgresConfig postgres)
             throws IOException, RefusedConfigException {
         Path state = Path.of(ImageFiles.STATE);
-        Files.createDirectories(
-                state,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        Files.createDirectories(state, AtomicFiles.PRIVATE_DIRECTORY);
         Membership membership = new Membership(postgres.files().dataDir(), state);
         Map<String, Object> client = new TreeMap<>(Map.of("scope", node.scope()));
         if (node.standalone()) {

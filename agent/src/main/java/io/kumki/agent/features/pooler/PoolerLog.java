@@ -104,9 +104,7 @@ final class PoolerLog {
 
     /** An agent that dies meanwhile repeats at most one chunk. */
     void save(Path directory) throws IOException {
-        Files.createDirectories(
-                directory,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        Files.createDirectories(directory, AtomicFiles.PRIVATE_DIRECTORY);
         Path kept = directory.resolve(keptName);
         for (Chunk chunk = next(); chunk.bytes().hasRemaining(); chunk = next()) {
             if (kept.toFile().length() >= KEPT_BYTES) {

@@ -2,7 +2,7 @@ package io.kumki.agent.features.pooler;
 
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.time.Deadline;
-import io.kumki.ha.model.Durations;
+import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;

@@ -6,7 +6,7 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.background.Background;
 import io.kumki.common.sql.Sql;
-import io.kumki.ha.model.Durations;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.ha.model.Moment;
 import io.kumki.restapi.Transactions;
 import io.vertx.core.Future;

@@ -19,7 +19,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,7 +124,7 @@ public record UpgradeShelf(Path live, Path shelf) {
     /** Before pg_upgrade or the linking changes anything outside the shelf. */
     public void touch(int major) throws IOException {
         mustHaveFreeTablespaces(major);
-        mustBeStopped(live);
+        PostmasterPid.mustBeStopped(live);
         write(STAGE, Stage.TOUCHED.name());
         write(MAJOR, Integer.toString(major));
     }
@@ -145,7 +144,7 @@ public record UpgradeShelf(Path live, Path shelf) {
      * start again.
      */
     public void install() throws IOException {
-        mustBeStopped(live);
+        PostmasterPid.mustBeStopped(live);
         write(STAGE, Stage.INSTALLING.name());
         if (Files.notExists(old())) {
             if (!ControlFile.exists(next())) {
@@ -276,7 +275,7 @@ public record UpgradeShelf(Path live, Path shelf) {
 
     /** Deletes the data too. */
     void erase() throws IOException, InterruptedException {
-        mustBeStopped(live);
+        PostmasterPid.mustBeStopped(live);
         create(shelf);
         write(STAGE, Stage.ERASING.name());
         DataRemoval.clear(live);
@@ -291,16 +290,8 @@ public record UpgradeShelf(Path live, Path shelf) {
         return found;
     }
 
-    static void mustBeStopped(Path data) throws IOException {
-        if (PostmasterPid.runsIn(data)) {
-            throw new IOException("a server is running in " + data + "; stop it");
-        }
-    }
-
     static void create(Path directory) throws IOException {
-        Files.createDirectories(
-                directory,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        Files.createDirectories(directory, AtomicFiles.PRIVATE_DIRECTORY);
     }
 
     static void rename(Path from, Path to) throws IOException {

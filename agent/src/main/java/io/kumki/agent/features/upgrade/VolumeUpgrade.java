@@ -9,6 +9,7 @@ import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.DataModes;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
+import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -131,7 +132,7 @@ public final class VolumeUpgrade {
 
     /** In a new container, another process may have the number in {@code postmaster.pid}. */
     private void makeStartable() throws IOException {
-        UpgradeShelf.mustBeStopped(live);
+        PostmasterPid.mustBeStopped(live);
         DataModes.correctDirectory(live);
         Files.deleteIfExists(live.resolve("postmaster.pid"));
         Files.deleteIfExists(live.resolve("standby.signal"));

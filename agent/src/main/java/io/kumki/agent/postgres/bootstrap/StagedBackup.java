@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 
 /**
  * A hidden directory inside the data directory, in which a backup is restored and replayed. The
@@ -27,9 +26,7 @@ record StagedBackup(ServerSetup installation) {
     }
 
     Path create() throws IOException {
-        return Files.createDirectories(
-                path(),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        return Files.createDirectories(path(), AtomicFiles.PRIVATE_DIRECTORY);
     }
 
     /** The control file comes last, because no server starts without it. */

@@ -122,11 +122,7 @@ public final class ArchiveBacklog {
     }
 
     public void delete() throws IOException {
-        try (Stream<Path> tree = Files.walk(backlog)) {
-            for (Path file : tree.toList().reversed()) {
-                Files.delete(file);
-            }
-        }
+        DataRemoval.deleteTree(backlog);
     }
 
     private Path done(String name) {

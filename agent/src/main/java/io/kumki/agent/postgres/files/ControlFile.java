@@ -123,7 +123,10 @@ public record ControlFile(SortedMap<String, String> values) {
                 standbySignal,
                 alone,
                 backupLabel,
-                canRewind());
+                canRewind(),
+                false,
+                false,
+                false);
     }
 
     private static ClusterState state(String text) {

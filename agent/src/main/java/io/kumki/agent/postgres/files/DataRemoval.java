@@ -6,13 +6,11 @@ import java.nio.file.FileSystemException;
 import java.nio.file.FileVisitResult;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -72,13 +70,7 @@ public final class DataRemoval {
     }
 
     private static void clearDirectory(Path directory, @Nullable String kept) throws IOException {
-        List<Path> entries;
-        try (Stream<Path> listed = Files.list(directory)) {
-            entries = listed.toList();
-        } catch (NoSuchFileException e) {
-            return;
-        }
-        for (Path entry : entries) {
+        for (Path entry : ClusterLinks.entries(directory)) {
             if (!ClusterLinks.name(entry).equals(kept) && !isTheVolumes(entry)) {
                 deleteTree(entry);
             }

@@ -122,4 +122,10 @@ public record PostmasterPid(
     public boolean ofUpgrade() {
         return socketDirectory.filter(name -> name.contains("/" + UPGRADE_SOCKETS)).isPresent();
     }
+
+    public static void mustBeStopped(Path data) throws IOException {
+        if (runsIn(data)) {
+            throw new IOException("a server is running in " + data + "; stop it");
+        }
+    }
 }

@@ -47,11 +47,7 @@ public record ProcessIdentity(long pid, long startTicks) {
 
     /** Waits for its end, and returns whether it has ended. */
     public boolean endsWithin(Duration limit) throws InterruptedException {
-        Deadline deadline = Deadline.in(limit);
-        while (alive() && !deadline.passed()) {
-            deadline.pause(STEP);
-        }
-        return !alive();
+        return Deadline.in(limit).await(STEP, () -> !alive());
     }
 
     /** When it started, as exact as the kernel's boot time (about a second). */

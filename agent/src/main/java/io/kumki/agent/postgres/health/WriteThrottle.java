@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.health;
 
+import io.kumki.dcs.cluster.Durations;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;
@@ -48,7 +49,7 @@ final class WriteThrottle {
                 .map(limit ->
                         Duration.ofSeconds(LARGEST_REQUEST_BYTES)
                                 .dividedBy(Long.parseLong(limit.group(1))))
-                .map(hold -> hold.compareTo(LONGEST_HOLD) < 0 ? hold : LONGEST_HOLD)
+                .map(hold -> Durations.shorter(hold, LONGEST_HOLD))
                 .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
     }

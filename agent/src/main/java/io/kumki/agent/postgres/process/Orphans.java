@@ -4,6 +4,7 @@ import io.kumki.agent.linux.DirectoryIdentity;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.ha.model.LocalServer.Postmaster;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -221,7 +222,7 @@ public final class Orphans {
                     .filter(ProcessIdentity::alive)
                     .forEach(one ->
                             ProcessHandle.of(one.pid()).ifPresent(ProcessHandle::destroyForcibly));
-            if (!endWithin(deadline.left().compareTo(AGAIN) < 0 ? deadline.left() : AGAIN)
+            if (!endWithin(Durations.shorter(deadline.left(), AGAIN))
                     && (deadline.passed()
                             || deadline.elapsed().compareTo(forDisk) > 0 && areStuck(find()))) {
                 throw new IllegalStateException(

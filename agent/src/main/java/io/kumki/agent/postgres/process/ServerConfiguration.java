@@ -348,11 +348,8 @@ public final class ServerConfiguration {
 
     /** The signal needs time to pass through the postmaster to the agent's session. */
     private void awaitReload(ProcessIdentity server, String before) {
-        Deadline deadline = Deadline.in(WAIT);
         try {
-            while (!deadline.passed() && loadTime(server).equals(before)) {
-                deadline.pause(STEP);
-            }
+            Deadline.in(WAIT).await(STEP, () -> !loadTime(server).equals(before));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

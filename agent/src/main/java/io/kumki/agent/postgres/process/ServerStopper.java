@@ -13,9 +13,9 @@ import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.CleanShutdown;
-import io.kumki.ha.model.Durations;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.sql.Connection;
@@ -278,7 +278,7 @@ public final class ServerStopper {
         if (!limit.isZero()) {
             process.signal(server, Signal.QUIT);
         }
-        if (!server.endsWithin(limit.compareTo(IMMEDIATE_LIMIT) < 0 ? limit : IMMEDIATE_LIMIT)) {
+        if (!server.endsWithin(Durations.shorter(limit, IMMEDIATE_LIMIT))) {
             process.kill(server);
         }
         return server.endsWithin(forDisk)
@@ -362,7 +362,7 @@ public final class ServerStopper {
         ProgramRun run =
                 Programs.run(
                         ProgramCall.of(ShellWords.split(script.get()))
-                                .within(half.compareTo(SCRIPT_LIMIT) < 0 ? half : SCRIPT_LIMIT)
+                                .within(Durations.shorter(half, SCRIPT_LIMIT))
                                 .withoutGrace());
         if (!run.succeeded()) {
             LOG.atWarn()

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.programs;
 
+import io.soabase.recordbuilder.core.RecordBuilder;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,13 +20,15 @@ import java.util.TreeMap;
  * @param cancellation ended when cancelled
  * @param grace between asking it to end (SIGTERM) and killing it
  */
+@RecordBuilder
 public record ProgramCall(
         List<String> command,
         SortedMap<String, String> environment,
         Limit limit,
         Cancellation cancellation,
         Optional<Path> workingDirectory,
-        Duration grace) {
+        Duration grace)
+        implements ProgramCallBuilder.With {
 
     /** A program that has not ended after a minute has a limit of its own or is stuck. */
     private static final Duration DEFAULT_LIMIT = Duration.ofMinutes(1);
@@ -56,7 +59,7 @@ public record ProgramCall(
     public ProgramCall with(String variable, String value) {
         TreeMap<String, String> changed = new TreeMap<>(environment);
         changed.put(variable, value);
-        return new ProgramCall(command, changed, limit, cancellation, workingDirectory, grace);
+        return withEnvironment(changed);
     }
 
     /** Requests messages in English, so that the agent can parse them. */
@@ -65,40 +68,27 @@ public record ProgramCall(
     }
 
     public ProgramCall within(Duration time) {
-        return limitedBy(new Limit(time, false));
+        return withLimit(new Limit(time, false));
     }
 
     /**
      * For work that grows with the data. It is ended once it has made no progress for this long.
      */
     public ProgramCall idleAtMost(Duration time) {
-        return limitedBy(new Limit(time, true));
-    }
-
-    private ProgramCall limitedBy(Limit newLimit) {
-        return new ProgramCall(
-                command, environment, newLimit, cancellation, workingDirectory, grace);
+        return withLimit(new Limit(time, true));
     }
 
     /** Kills the program without a grace period. */
     public ProgramCall withoutGrace() {
-        return new ProgramCall(
-                command, environment, limit, cancellation, workingDirectory, Duration.ZERO);
-    }
-
-    /** Sets the time between SIGTERM and SIGKILL. */
-    public ProgramCall withGrace(Duration newGrace) {
-        return new ProgramCall(
-                command, environment, limit, cancellation, workingDirectory, newGrace);
+        return withGrace(Duration.ZERO);
     }
 
     public ProgramCall cancelledBy(Cancellation by) {
-        return new ProgramCall(command, environment, limit, by, workingDirectory, grace);
+        return withCancellation(by);
     }
 
     public ProgramCall in(Path directory) {
-        return new ProgramCall(
-                command, environment, limit, cancellation, Optional.of(directory), grace);
+        return withWorkingDirectory(Optional.of(directory));
     }
 
     /** What it writes to standard output is thrown away, however much it is. */
@@ -106,13 +96,13 @@ public record ProgramCall(
         List<String> quiet =
                 new ArrayList<>(List.of("/bin/sh", "-c", "exec \"$@\" >/dev/null", "sh"));
         quiet.addAll(command);
-        return new ProgramCall(quiet, environment, limit, cancellation, workingDirectory, grace);
+        return withCommand(quiet);
     }
 
     /** A copy with more arguments at its end. */
     public ProgramCall plus(List<String> arguments) {
         List<String> longer = new ArrayList<>(command);
         longer.addAll(arguments);
-        return new ProgramCall(longer, environment, limit, cancellation, workingDirectory, grace);
+        return withCommand(longer);
     }
 }

@@ -150,11 +150,6 @@ public final class Programs {
         }
     }
 
-    /** Ends a process and what it started: SIGTERM, after the grace time SIGKILL. */
-    static void end(Process process, Duration grace) {
-        new Family(process).end(grace);
-    }
-
     /**
      * A process and its descendants. They are listed before any is signalled, because the children
      * of an exited process can't be found. A leftover child would keep writing where the next

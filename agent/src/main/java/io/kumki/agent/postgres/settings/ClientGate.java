@@ -45,13 +45,13 @@ final class ClientGate {
     /** From the next start or reload, {@code file} admits only the cluster's own roles. */
     void close(Path file) throws IOException {
         String open = isNarrowed(file) && closed() ? ForeignText.read(aside()) : read(file);
-        AtomicFiles.replace(aside(), open, access(aside()));
+        AtomicFiles.replace(aside(), open, installation.access(aside()));
         narrow(file, open.lines().toList());
     }
 
     /** Writes {@code pg_hba.conf} for what is configured now. */
     boolean narrow(Path file, List<String> lines) throws IOException {
-        return AtomicFiles.replace(file, narrowed(lines), access(file));
+        return AtomicFiles.replace(file, narrowed(lines), installation.access(file));
     }
 
     /** The rules of the original {@code pg_hba.conf} that remain while clients are blocked. */
@@ -64,7 +64,7 @@ final class ClientGate {
     /** Restores the original, unless the file was rewritten in the meantime. */
     void putBack(Path file) throws IOException {
         if (closed() && isNarrowed(file)) {
-            AtomicFiles.replace(file, ForeignText.read(aside()), access(file));
+            AtomicFiles.replace(file, ForeignText.read(aside()), installation.access(file));
         }
     }
 
@@ -85,12 +85,6 @@ final class ClientGate {
 
     private static String read(Path file) throws IOException {
         return Files.isRegularFile(file) ? ForeignText.read(file) : "";
-    }
-
-    private AtomicFiles.Access access(Path file) throws IOException {
-        return file.startsWith(installation.dataDir())
-                ? AtomicFiles.Access.in(installation.dataDir())
-                : AtomicFiles.Access.OWNER;
     }
 
     /** Without a name libpq takes that of the operating system's user. */

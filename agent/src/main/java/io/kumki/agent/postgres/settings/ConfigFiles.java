@@ -121,7 +121,7 @@ public final class ConfigFiles {
         lock.lock();
         try {
             Path file = installation.inConfigDir("pg_hba.conf");
-            AtomicFiles.replace(file, content, access(file));
+            AtomicFiles.replace(file, content, installation.access(file));
         } finally {
             lock.unlock();
         }
@@ -263,7 +263,7 @@ public final class ConfigFiles {
         if (!recovery.isEmpty()) {
             text.append("\n# recovery settings\n").append(GeneratedConf.lines(recovery));
         }
-        return SpareRoom.replace(conf, text.toString(), access(conf));
+        return SpareRoom.replace(conf, text.toString(), installation.access(conf));
     }
 
     /**
@@ -312,12 +312,6 @@ public final class ConfigFiles {
                 : Optional.empty();
     }
 
-    private AtomicFiles.Access access(Path file) throws IOException {
-        return file.startsWith(installation.dataDir())
-                ? AtomicFiles.Access.in(installation.dataDir())
-                : AtomicFiles.Access.OWNER;
-    }
-
     /**
      * Writes {@code pg_hba.conf} and {@code pg_ident.conf} if the configuration has their content
      * and no parameter points elsewhere.
@@ -341,7 +335,7 @@ public final class ConfigFiles {
     private boolean writeLines(Path file, List<String> lines) throws IOException {
         List<String> all = new ArrayList<>(List.of(HEADER.strip()));
         all.addAll(lines);
-        return AtomicFiles.replace(file, String.join("\n", all) + "\n", access(file));
+        return AtomicFiles.replace(file, String.join("\n", all) + "\n", installation.access(file));
     }
 
     private boolean writeRole(Role role) throws IOException {
@@ -365,7 +359,7 @@ public final class ConfigFiles {
             case Role.Recovery(SortedMap<String, String> _) -> {
                 changed = Files.deleteIfExists(standby);
                 Path recovery = dataDir.resolve("recovery.signal");
-                changed |= AtomicFiles.replace(recovery, "", access(recovery));
+                changed |= AtomicFiles.replace(recovery, "", installation.access(recovery));
             }
             case Role.Restored(SortedMap<String, String> _) -> {
                 return Files.deleteIfExists(dataDir.resolve("promote"));
@@ -408,7 +402,8 @@ public final class ConfigFiles {
         List<String> lines = ForeignText.read(file).lines().toList();
         List<String> kept = lines.stream().filter(line -> !ours(line)).toList();
         return kept.size() < lines.size()
-                && AtomicFiles.replace(file, String.join("\n", kept) + "\n", access(file));
+                && AtomicFiles.replace(
+                        file, String.join("\n", kept) + "\n", installation.access(file));
     }
 
     private boolean ours(String line) {

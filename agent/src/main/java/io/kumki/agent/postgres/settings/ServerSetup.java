@@ -5,6 +5,7 @@ import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.parameters.ParameterCheck;
 import io.kumki.agent.postgres.parameters.ParameterRules.Adapted;
 import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -210,5 +211,12 @@ public final class ServerSetup {
     public int major() {
         int ofData = fixedMajor == 0 ? DataDirectories.major(dataDir()) : fixedMajor;
         return ofData > 0 ? ofData : programs.binaryMajor();
+    }
+
+    /** The mode for one of the server's configuration files. */
+    AtomicFiles.Access access(Path file) throws IOException {
+        return file.startsWith(dataDir())
+                ? AtomicFiles.Access.in(dataDir())
+                : AtomicFiles.Access.OWNER;
     }
 }

@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.socket.UnixSocketFactory;
 import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.LibpqTls;
+import io.kumki.dcs.cluster.Durations;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -227,7 +228,7 @@ public final class PgConnections {
 
     /** Server and driver count milliseconds in 31 bits. */
     private static Duration bounded(Duration limit) {
-        return limit.compareTo(LONGEST) > 0 ? LONGEST : limit;
+        return Durations.shorter(limit, LONGEST);
     }
 
     private static Properties properties(Target target, Duration limit, Duration login) {

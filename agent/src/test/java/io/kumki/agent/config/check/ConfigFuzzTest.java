@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -98,7 +99,16 @@ class ConfigFuzzTest {
             try {
                 StrictValidator.validate(tree, random.nextBoolean(), NOWHERE);
                 NodeConfig config =
-                        NodeConfigReader.read(new LocalConfig("fuzz", tree, List.of())).config();
+                        NodeConfigReader.read(
+                                        new LocalConfig(
+                                                "fuzz",
+                                                tree,
+                                                new TreeMap<>(),
+                                                List.of(),
+                                                List.of(),
+                                                List.of(),
+                                                Optional.empty()))
+                                .config();
                 valid++;
                 Map<String, @Nullable Object> dynamic = new LinkedHashMap<>();
                 mutate(dynamic, random);

@@ -123,7 +123,20 @@ class BackupFilesIT {
                                 + settings.replace(' ', '\n'));
         Cycle daily = new Cycle(1, OptionalLong.empty());
         return new PgBackRest(
-                new BackupSettings("shop", Optional.of(file), 1, daily, daily, Optional.empty()),
+                new BackupSettings(
+                        "shop",
+                        Optional.of(file),
+                        1,
+                        daily,
+                        daily,
+                        Optional.empty(),
+                        new BackupSettings.Verify(
+                                Optional.empty(),
+                                Optional.empty(),
+                                "postgres",
+                                Optional.empty(),
+                                Optional.empty()),
+                        Optional.empty()),
                 pg.config,
                 new Cancellation());
     }

@@ -126,7 +126,20 @@ class PgBackRestOptionsIT {
                         + lines.replaceAll("(\\d):", "repo$1-retention-").replace(' ', '\n'));
         Cycle daily = new Cycle(1, OptionalLong.empty());
         return new PgBackRest(
-                new BackupSettings("shop", Optional.of(file), 1, daily, daily, Optional.empty()),
+                new BackupSettings(
+                        "shop",
+                        Optional.of(file),
+                        1,
+                        daily,
+                        daily,
+                        Optional.empty(),
+                        new BackupSettings.Verify(
+                                Optional.empty(),
+                                Optional.empty(),
+                                "postgres",
+                                Optional.empty(),
+                                Optional.empty()),
+                        Optional.empty()),
                 pg.config,
                 new Cancellation());
     }

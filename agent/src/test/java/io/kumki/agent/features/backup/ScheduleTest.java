@@ -22,6 +22,13 @@ class ScheduleTest {
                     1,
                     new BackupSettings.Cycle(7, OptionalLong.empty()),
                     new BackupSettings.Cycle(1, OptionalLong.empty()),
+                    Optional.empty(),
+                    new BackupSettings.Verify(
+                            Optional.empty(),
+                            Optional.empty(),
+                            "postgres",
+                            Optional.empty(),
+                            Optional.empty()),
                     Optional.empty());
 
     @ParameterizedTest

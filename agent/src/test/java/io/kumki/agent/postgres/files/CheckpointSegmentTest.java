@@ -53,6 +53,19 @@ class CheckpointSegmentTest {
 
     private static ControlData control(ClusterState state) {
         Lsn checkpoint = Lsn.parse("1/500060");
-        return new ControlData("1", state, 2, checkpoint, checkpoint, 2, true, false, false, true);
+        return new ControlData(
+                "1",
+                state,
+                2,
+                checkpoint,
+                checkpoint,
+                2,
+                true,
+                false,
+                false,
+                true,
+                false,
+                false,
+                false);
     }
 }

@@ -65,7 +65,10 @@ class HealthWatchTest {
                                         false,
                                         false,
                                         false,
-                                        true)),
+                                        true,
+                                        false,
+                                        false,
+                                        false)),
                         LocalServer.Postmaster.STOPPED,
                         Optional.empty(),
                         new TreeMap<>());

@@ -1,13 +1,13 @@
 package io.kumki.ctl.install.system;
 
+import io.kumki.config.HostPort;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -19,12 +19,7 @@ public final class Ports {
     private Ports() {}
 
     public static boolean answers(String address, int port) {
-        try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(address, port), CONNECT_MILLIS);
-            return true;
-        } catch (IOException _) {
-            return false;
-        }
+        return new HostPort(address, port).answers(Duration.ofMillis(CONNECT_MILLIS));
     }
 
     public static boolean isFree(String address, int port) throws IOException {

@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -54,12 +53,14 @@ record RotationRequest(Session session, ClusterAccess cluster) {
         private void end(BiFunction<ClusterView, Long, ProcedureState> next) {
             run.map(ProcedureRun::number)
                     .ifPresent(number ->
-                            request.change(view ->
-                                    in(view, Phase.CHECKING)
-                                                    .filter(same -> same.number() == number)
-                                                    .isPresent()
-                                            ? next.apply(view, number)
-                                            : view.procedures()));
+                            ProcedureFlow.change(
+                                    request.cluster,
+                                    view ->
+                                            in(view, Phase.CHECKING)
+                                                            .filter(same -> same.number() == number)
+                                                            .isPresent()
+                                                    ? next.apply(view, number)
+                                                    : view.procedures()));
         }
     }
 
@@ -67,11 +68,13 @@ record RotationRequest(Session session, ClusterAccess cluster) {
     Check check() {
         Map<String, String> arguments =
                 cluster.citus() ? Map.of(RoutinePlans.ALL_GROUPS, "true") : Map.of();
-        change(view ->
-                in(view, Phase.CHECKING).isPresent() || isRunning(view)
-                        ? view.procedures()
-                        : ProcedureRequests.check(
-                                view, KIND, arguments, session.clock().instant()));
+        ProcedureFlow.change(
+                cluster,
+                view ->
+                        in(view, Phase.CHECKING).isPresent() || isRunning(view)
+                                ? view.procedures()
+                                : ProcedureRequests.check(
+                                        view, KIND, arguments, session.clock().instant()));
         Optional<String> silence = Waiting.until(session, ANSWER_LIMIT, this::missingAnswers);
         Optional<ProcedureRun> checked = in(cluster.read(), Phase.CHECKING);
         return new Check(
@@ -128,11 +131,5 @@ record RotationRequest(Session session, ClusterAccess cluster) {
 
     private static Optional<ProcedureRun> in(ClusterView view, Phase phase) {
         return view.procedures().of(KIND).filter(run -> run.phase() == phase);
-    }
-
-    private void change(Function<ClusterView, ProcedureState> change) {
-        ProcedureFlow.update(
-                () -> change.apply(cluster.read()),
-                next -> cluster.write(cluster.store().putProcedure(next)));
     }
 }

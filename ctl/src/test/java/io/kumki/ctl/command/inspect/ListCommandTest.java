@@ -110,6 +110,8 @@ class ListCommandTest {
                                                         Optional.of("15.9"),
                                                         OptionalInt.empty(),
                                                         false))),
+                                false,
+                                false,
                                 false));
     }
 

@@ -79,7 +79,8 @@ class LeaderChangeTest {
                         held.createRevision(),
                         "",
                         Optional.empty(),
-                        List.of(first)));
+                        List.of(first),
+                        Optional.empty()));
         assertThat(tail(kumkictl.run("switchover", "--force"))).isEmpty();
 
         store.changed(
@@ -101,7 +102,8 @@ class LeaderChangeTest {
                         held.createRevision() - 1,
                         "",
                         Optional.empty(),
-                        List.of(first)));
+                        List.of(first),
+                        Optional.empty()));
         assertThat(tail(kumkictl.run("switchover", "--force"))).isEmpty();
     }
 

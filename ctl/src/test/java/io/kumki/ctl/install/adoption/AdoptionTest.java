@@ -17,6 +17,7 @@ import io.kumki.ctl.install.system.DebianServer;
 import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.BundleFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -242,7 +243,7 @@ class AdoptionTest {
     }
 
     private static Bundle bundle(Path parent) {
-        return Bundle.read(parent.resolve("shop/pg-1.kumki"));
+        return Bundle.class.cast(BundleFile.read(parent.resolve("shop/pg-1.kumki")));
     }
 
     /** The YAML has the facts that differ from those of a plain server. */

@@ -12,6 +12,7 @@ import io.kumki.ctl.install.machine.InstalledFiles;
 import io.kumki.ctl.install.machine.LocalSoftware;
 import io.kumki.ctl.install.system.LocalProgram;
 import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.BundleFile;
 import io.kumki.dcs.FreePort;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -108,7 +109,7 @@ class StorageChangeTest {
 
     private StorageChange change(String options) throws IOException {
         kumkictl("storage change %s --directory %s/shop".formatted(file(options), home));
-        Bundle bundle = Bundle.read(home.resolve("shop/pg-1.kumki"));
+        Bundle bundle = Bundle.class.cast(BundleFile.read(home.resolve("shop/pg-1.kumki")));
         InstalledFiles files = new InstalledFiles(home);
         PrintStream out = new PrintStream(OutputStream.nullOutputStream());
         return new StorageChange(

@@ -16,7 +16,6 @@ import io.kumki.dcs.cluster.StandbySection;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -164,9 +163,7 @@ record RestoredFiles(Path data) {
     }
 
     void linkWal(Path directory) throws IOException {
-        Files.createDirectories(
-                directory,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        Files.createDirectories(directory, AtomicFiles.PRIVATE_DIRECTORY);
         DataRemoval.deleteTree(data.resolve("pg_wal"));
         Files.createSymbolicLink(data.resolve("pg_wal"), directory);
     }

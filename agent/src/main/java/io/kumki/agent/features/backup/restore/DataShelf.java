@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -152,7 +151,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
 
     /** Makes {@code data} the data directory. */
     void install(Path data) throws IOException {
-        mustBeStopped(data);
+        PostmasterPid.mustBeStopped(data);
         vacate();
         withWal(data, SeparateWal::install);
         rename(data, live);
@@ -176,7 +175,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
             Files.delete(live);
             return;
         }
-        mustBeStopped(live);
+        PostmasterPid.mustBeStopped(live);
         mustBeMovable();
         boolean unfinished = UnfinishedMarker.moveInside(dataDir);
         OptionalLong number = unfinished ? OptionalLong.empty() : generation(live);
@@ -214,23 +213,15 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
         AtomicFiles.flush(shelf.resolveSibling(".")); // the shelf may be new
     }
 
-    private static void mustBeStopped(Path data) throws IOException {
-        if (PostmasterPid.runsIn(data)) {
-            throw new IOException("a server is running in " + data + "; stop it");
-        }
-    }
-
     static void create(Path directory) throws IOException {
-        Files.createDirectories(
-                directory,
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+        Files.createDirectories(directory, AtomicFiles.PRIVATE_DIRECTORY);
     }
 
     /** Deletes the directories on the shelf whose names begin with {@code prefix}. */
     void delete(String prefix) throws IOException {
         for (Path data : ClusterLinks.entries(shelf)) {
             if (ClusterLinks.name(data).startsWith(prefix)) {
-                mustBeStopped(data);
+                PostmasterPid.mustBeStopped(data);
                 if (Files.isDirectory(data, LinkOption.NOFOLLOW_LINKS)) {
                     // no server starts on what an interruption leaves
                     Files.deleteIfExists(data.resolve("global/pg_control"));

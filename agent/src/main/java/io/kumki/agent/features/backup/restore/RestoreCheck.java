@@ -159,10 +159,7 @@ record RestoreCheck(Situation s, PostgresConfig postgres, DataShelf shelf, PgBac
                             "SELECT (extract(epoch FROM now()) * 1000)::bigint, txid_current()");
             String segment = value(connection, "SELECT pg_walfile_name(pg_switch_wal())");
             Path waiting = shelf.live().resolve("pg_wal/archive_status/" + segment + ".ready");
-            Deadline deadline = Deadline.in(ARCHIVE_LIMIT);
-            while (Files.exists(waiting) && !deadline.passed()) {
-                deadline.pause(Duration.ofMillis(100));
-            }
+            Deadline.in(ARCHIVE_LIMIT).await(Duration.ofMillis(100), () -> !Files.exists(waiting));
             return Files.exists(waiting)
                     ? time(
                             connection,

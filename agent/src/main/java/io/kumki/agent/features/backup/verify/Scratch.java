@@ -10,13 +10,13 @@ import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.settings.ServerSetup;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Optional;
 
@@ -73,10 +73,7 @@ record Scratch(PostgresConfig postgres, Path stem) {
                             + "; set backup.verify.directory to an existing directory that its user owns");
         }
         for (Path directory : List.of(path(), data())) {
-            Files.createDirectory(
-                    directory,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectory(directory, AtomicFiles.PRIVATE_DIRECTORY);
         }
         ServerHome home = ServerHome.create(HOME_PREFIX);
         Files.createSymbolicLink(path().resolve("home"), home.path());

@@ -9,7 +9,7 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.files.AtomicFiles;
-import io.kumki.ha.model.Durations;
+import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;

@@ -213,11 +213,8 @@ final class Basebackup {
 
     private boolean pause() {
         try {
-            Deadline deadline = Deadline.in(BETWEEN_ATTEMPTS);
-            while (!deadline.passed() && !cancellation.cancelled()) {
-                deadline.pause(Duration.ofMillis(200));
-            }
-            return !cancellation.cancelled();
+            return !Deadline.in(BETWEEN_ATTEMPTS)
+                    .await(Duration.ofMillis(200), cancellation::cancelled);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin.copy;
 
 import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -115,7 +116,7 @@ final class CloneMeter {
                 with(LOG.atInfo(), now).log("copying the data directory");
             }
             Duration rest = look.elapsed().multipliedBy(REST);
-            Duration pause = rest.compareTo(PAUSE) > 0 ? rest : PAUSE;
+            Duration pause = Durations.longer(rest, PAUSE);
             Deadline.in(pause).pause(pause);
         }
     }

@@ -15,7 +15,6 @@ import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -143,10 +142,7 @@ final class CopyBeside {
     private static Path create(Path dataDir) throws IOException {
         if (!Files.isDirectory(dataDir)) {
             DataDirectories.mustLead(dataDir);
-            Files.createDirectories(
-                    dataDir,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectories(dataDir, AtomicFiles.PRIVATE_DIRECTORY);
         }
         return dataDir.toRealPath();
     }

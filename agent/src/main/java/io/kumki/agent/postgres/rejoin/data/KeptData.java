@@ -4,10 +4,10 @@ import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.rejoin.data.CopyLog.Rename;
+import io.kumki.common.files.AtomicFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -86,10 +86,7 @@ public final class KeptData {
             throw e;
         }
         if (Files.isSymbolicLink(dataDir)) {
-            Files.createDirectory(
-                    real,
-                    PosixFilePermissions.asFileAttribute(
-                            PosixFilePermissions.fromString("rwx------")));
+            Files.createDirectory(real, AtomicFiles.PRIVATE_DIRECTORY);
         }
         return new KeptData(dataDir, log);
     }

@@ -13,7 +13,6 @@ import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -169,8 +168,7 @@ public final class UnfinishedMarker {
     public static void beginBootstrap(Path dataDir, WorkPlace place) throws IOException {
         // initdb would create missing parents too, but the marker needs them first
         Files.createDirectories(
-                Objects.requireNonNull(beside(dataDir).getParent()),
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+                Objects.requireNonNull(beside(dataDir).getParent()), AtomicFiles.PRIVATE_DIRECTORY);
         writeBeside(dataDir, BOOTSTRAP + place.text(), "a cluster is created");
     }
 

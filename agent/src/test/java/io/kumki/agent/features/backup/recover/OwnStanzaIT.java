@@ -50,7 +50,19 @@ class OwnStanzaIT {
         try (ServerFixture server = new ServerFixture(directory, "a")) {
             return new OwnStanza(
                     new BackupSettings(
-                            "shop", Optional.of(file), 1, daily, daily, Optional.empty()),
+                            "shop",
+                            Optional.of(file),
+                            1,
+                            daily,
+                            daily,
+                            Optional.empty(),
+                            new BackupSettings.Verify(
+                                    Optional.empty(),
+                                    Optional.empty(),
+                                    "postgres",
+                                    Optional.empty(),
+                                    Optional.empty()),
+                            Optional.empty()),
                     server.config,
                     limit);
         }

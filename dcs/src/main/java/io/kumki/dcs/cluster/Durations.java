@@ -1,4 +1,4 @@
-package io.kumki.ha.model;
+package io.kumki.dcs.cluster;
 
 import java.time.Duration;
 
