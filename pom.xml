@@ -119,6 +119,13 @@
       </dependency>
       <dependency>
         <groupId>io.kumki</groupId>
+        <artifactId>kumki-common</artifactId>
+        <version>${project.version}</version>
+        <type>test-jar</type>
+        <scope>test</scope>
+      </dependency>
+      <dependency>
+        <groupId>io.kumki</groupId>
         <artifactId>kumki-config</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -72,6 +72,11 @@
       <type>test-jar</type>
     </dependency>
     <dependency>
+      <groupId>io.kumki</groupId>
+      <artifactId>kumki-common</artifactId>
+      <type>test-jar</type>
+    </dependency>
+    <dependency>
       <!-- for tests that drive real agents by the command line -->
       <groupId>io.kumki</groupId>
       <artifactId>kumki-ctl</artifactId>

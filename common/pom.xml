@@ -11,7 +11,7 @@
 
   <artifactId>kumki-common</artifactId>
   <name>Kumki common</name>
-  <description>Background work, certificates, log lines, small queries and known versions. It knows nothing of clusters</description>
+  <description>Background work, certificates, log lines, SQL, safe writes and known versions. It knows nothing of clusters</description>
 
   <dependencies>
     <dependency>
@@ -27,4 +27,20 @@
       <artifactId>postgresql</artifactId>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <!-- the agent's tests make certificates too -->
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.features.image.ImageConventions;
-import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.start.ConfigTrial;
+import io.kumki.common.tls.TestKeys;
 import io.kumki.config.Problem;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.kumki.agent.postgres.TestKeys;
+import io.kumki.common.tls.TestKeys;
 import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;

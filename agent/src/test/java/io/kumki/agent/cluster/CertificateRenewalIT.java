@@ -2,9 +2,9 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.TestKeys;
 import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.ServedChain;
+import io.kumki.common.tls.TestKeys;
 import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,7 +3,7 @@ package io.kumki.agent.cluster;
 import static io.kumki.agent.cluster.TestPoolers.query;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.TestKeys;
+import io.kumki.common.tls.TestKeys;
 import io.kumki.dcs.FreePort;
 import io.kumki.dcs.etcd.UnreliableProxy;
 import java.io.IOException;

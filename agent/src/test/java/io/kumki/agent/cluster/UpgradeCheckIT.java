@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.postgres.InstalledPostgres;
-import io.kumki.agent.postgres.TestKeys;
+import io.kumki.common.tls.TestKeys;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;

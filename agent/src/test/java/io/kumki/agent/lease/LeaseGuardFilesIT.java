@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.config.LeaseGuardMode;
-import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
+import io.kumki.common.tls.TestKeys;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.vertx.core.Vertx;
 import java.io.IOException;

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.CtlSettings;
-import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
+import io.kumki.common.tls.TestKeys;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;

@@ -108,7 +108,7 @@ public record HbaLine(String text, List<List<String>> fields) {
     }
 
     public boolean readsOtherFile() {
-        return type().startsWith("include")
+        return type().matches("include(_dir|_if_exists)?")
                 || fields.stream().flatMap(List::stream).anyMatch(token -> token.matches("@.+"));
     }
 

@@ -26,6 +26,8 @@ class HbaRulesTest {
                     host replication all 0.0.0.0/0 reject;host replication rep ::1/128 md5   | false
                     host all all all reject;host replication rep all md5                     | false
                     host all all all md5                                                     | true
+                    host replication all 10.0.0.0 255.0.0.0 reject;host replication rep 10.1.0.0/16 md5 | true
+                    host replication all 10.1.0.0/16 reject;host replication rep 10.0.0.0/8 md5 | false
                     host "replication" rep all md5                                           | true
                     host replication replicator all md5 # rep                                | true
                     local replication all trust;# host replication rep all md5               | true

@@ -278,7 +278,7 @@ class AdapterPartsTest {
     private static EtcdEndpoint anyEndpoint() {
         InetAddress address = InetAddress.ofLiteral("10.0.0.1");
         return new EtcdEndpoint(
-                URI.create("http://10.0.0.1:2379"), address, EndpointsTest.NONE, () -> 0);
+                URI.create("http://10.0.0.1:2379"), address, EtcdEndpointsTest.NONE, () -> 0);
     }
 
     /** A request that was sent and answered at this moment. */

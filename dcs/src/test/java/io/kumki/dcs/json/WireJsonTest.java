@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.Member.Status;
 import io.kumki.dcs.cluster.Member.WalProgress;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
@@ -393,5 +394,29 @@ class WireJsonTest {
         assertThat(written).startsWith("[[2,");
         assertThat(HistoryJson.read("[[1,1,\"\"]," + written.substring(1)).value().entries())
                 .isEqualTo(entries.subList(1, entries.size()));
+    }
+
+    @Test
+    void unknownRolesAndStatesKeepTheirText() {
+        Member member =
+                MemberJson.read(
+                                A,
+                                "{\"role\":\"observer\",\"state\":\"restart failed (1)\",\"replication_state\":\"waiting\"}",
+                                0)
+                        .value();
+
+        assertThat(MemberJson.write(member))
+                .contains("\"observer\"", "\"restart failed (1)\"", "\"waiting\"");
+    }
+
+    @Test
+    void theReportsOfReleasedAgentsAreRecognised() {
+        assertThat(
+                        "group 1 doesn't take part, or has another next_password for the superuser. Set the same next_password on all members")
+                .contains(ReportPhrases.GROUP_NOT_READY, ReportPhrases.NEXT_PASSWORD_DIFFERS);
+        assertThat("new clients can't log in through the pooler: no answer")
+                .startsWith(ReportPhrases.POOLED_LOGIN_FAILS);
+        assertThat("skipped: the archive has a history file of this number")
+                .startsWith(TimelineHistory.SKIPPED);
     }
 }

@@ -8,6 +8,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Roster;
+import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.Rules;
 import io.kumki.ha.Situations;
@@ -15,8 +17,11 @@ import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.PeerAnswer;
+import io.kumki.health.HostIdentity;
 import io.kumki.health.Rehearsal;
 import io.kumki.health.Report;
+import io.kumki.health.SiteLoss;
+import io.kumki.health.SiteMap;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +29,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -55,6 +61,33 @@ class RehearsalTest {
                 .as("clusters with no, one and several winners")
                 .hasSize(3)
                 .allMatch(count -> count > 10);
+    }
+
+    @Test
+    void theVerdictOnALostSiteAgreesWithTheRules() {
+        Map<Boolean, Integer> clustersByVerdict = new TreeMap<>();
+        for (int seed = 0; seed < 500; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            Cluster cluster = Cluster.generate(random).inSites(random);
+            SiteMap map =
+                    new SiteMap(
+                            cluster.rehearsal().view(),
+                            Roster.NONE,
+                            List.of(),
+                            List.of(),
+                            new HostIdentity(Map.of()));
+            SiteLoss loss = new SiteLoss(new Site("a"), map, cluster.rehearsal().standbys());
+
+            List<String> elected = cluster.without(loss).elected();
+
+            assertThat(loss.rehearsal().winners().stream().map(Report::name))
+                    .as("seed %d: %s", seed, cluster)
+                    .isEqualTo(elected);
+            boolean survives = loss.findings().isEmpty() && !map.view().settings().pause();
+            assertThat(survives).as("seed %d: %s", seed, cluster).isEqualTo(!elected.isEmpty());
+            clustersByVerdict.merge(survives, 1, Integer::sum);
+        }
+        assertThat(clustersByVerdict.values()).hasSize(2).allMatch(count -> count > 10);
     }
 
     private static <T> T oneOf(SplittableRandom random, List<T> values) {
@@ -132,7 +165,8 @@ class RehearsalTest {
             List<Standby> standbys,
             List<String> synchronous,
             int syncQuorum,
-            List<String> failsafe) {
+            List<String> failsafe,
+            String sites) {
 
         static Cluster generate(SplittableRandom random) {
             List<String> all =
@@ -150,7 +184,28 @@ class RehearsalTest {
                     names.stream().map(name -> Standby.generate(name, random)).toList(),
                     synchronous,
                     random.nextInt(Math.max(1, synchronous.size())),
-                    mostOf(random, all));
+                    mostOf(random, all),
+                    "");
+        }
+
+        /** The leader is in the site a. */
+        Cluster inSites(SplittableRandom random) {
+            String others =
+                    standbys.stream()
+                            .map(_ -> oneOf(random, List.of("a", "b", "c")))
+                            .collect(Collectors.joining());
+            return new Cluster(settings, standbys, synchronous, syncQuorum, failsafe, "a" + others);
+        }
+
+        Cluster without(SiteLoss loss) {
+            List<Standby> left =
+                    standbys.stream()
+                            .map(one ->
+                                    loss.isLost(new MemberName(one.name()))
+                                            ? new Standby(one.name(), false, one.answer())
+                                            : one)
+                            .toList();
+            return new Cluster(settings, left, synchronous, syncQuorum, failsafe, sites);
         }
 
         Situations shared() {
@@ -161,7 +216,7 @@ class RehearsalTest {
             settings.forEach(shared::set);
             standbys.forEach(
                     standby -> shared.member(standby.name(), "replica", standby.answer().tags()));
-            return shared;
+            return shared.sites(sites);
         }
 
         Rehearsal rehearsal() {

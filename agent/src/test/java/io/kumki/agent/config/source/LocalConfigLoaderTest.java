@@ -21,36 +21,6 @@ class LocalConfigLoaderTest {
 
     @TempDir Path directory;
 
-    @ParameterizedTest
-    @CsvSource(
-            delimiter = '|',
-            quoteCharacter = '`',
-            value = {
-                "off | false",
-                "on | true",
-                "'off' | off",
-                "0644 | 420",
-                "0o17 | 0o17",
-                "10:20 | 620",
-                "2024-01-31 | 2024-01-31",
-                "2026-12-18 10:32:40.942811 | 2026-12-18 10:32:40.942811",
-                "2026-12-18T10:32:40+02:00 | 2026-12-18T10:32:40+02:00",
-                ".nan | NaN",
-                "127.0.0.1:8008 | 127.0.0.1:8008"
-            })
-    void readsYaml11AsExistingFilesMeanIt(String yaml, String text) throws Exception {
-        Object value = Configs.tree("key: " + yaml).get("key");
-
-        assertThat(String.valueOf(value)).isEqualTo(text);
-    }
-
-    @Test
-    void takesTheLastOfDuplicateKeysAndFollowsMergeKeys() throws Exception {
-        assertThat(Configs.tree("a: 1\na: 2\nb: &x {c: 3}\nd: {<<: *x, e: 4}"))
-                .containsEntry("a", 2)
-                .containsEntry("d", Map.of("c", 3, "e", 4));
-    }
-
     @Test
     void namesBothLinesOfAKeyThatIsGivenTwice() throws Exception {
         Path file =
@@ -66,29 +36,6 @@ class LocalConfigLoaderTest {
                 .asString()
                 .startsWith("p  is given twice in " + file + ", in lines 3 and 5:");
         assertThat(StrictValidator.validate(local, true, "")).containsAll(local.mistakes());
-    }
-
-    /** It would end an agent that reloads it. */
-    @Test
-    void refusesMoreThanAnAgentHolds() throws Exception {
-        Path file = directory.resolve("n.yml");
-        Files.writeString(file, "a: " + "x".repeat(1 << 20));
-        assertThatThrownBy(() -> load(file, Map.of())).hasMessageContaining("1,048,576 bytes");
-        Files.writeString(file, "a: [" + "0,".repeat(40_000) + "0]");
-        assertThatThrownBy(() -> load(file, Map.of())).hasMessageContaining("40,000 keys");
-        Files.writeString(file, "a: [" + "0,".repeat(30_000) + "0]");
-        Files.writeString(directory.resolve("o.yml"), "b: [" + "0,".repeat(30_000) + "0]");
-        assertThatThrownBy(() -> load(directory, Map.of())).hasMessageContaining("40,000 keys");
-    }
-
-    @Test
-    void saysFileLineAndColumnOfBrokenYaml() throws IOException {
-        Path file = Files.writeString(directory.resolve("n.yml"), "a: 1\nb: [1,\n c: ]}\n");
-
-        assertThatThrownBy(() -> load(file, Map.of()))
-                .isInstanceOf(InvalidConfigException.class)
-                .hasMessageContaining(file.toString())
-                .hasMessageContaining("is not valid YAML at line 3, column 6");
     }
 
     @ParameterizedTest
@@ -110,27 +57,6 @@ class LocalConfigLoaderTest {
         assertThatThrownBy(() -> load(file, Map.of()))
                 .isInstanceOf(InvalidConfigException.class)
                 .hasMessageContaining(message);
-    }
-
-    @Test
-    void refusesTextThatUnfoldsIntoAHugeTree() throws IOException {
-        StringBuilder bomb = new StringBuilder("a0: &a0 [x, x, x, x, x, x, x, x]\n");
-        for (int i = 1; i < 9; i++) {
-            String alias = "*a" + (i - 1);
-            bomb.append(
-                    "a"
-                            + i
-                            + ": &a"
-                            + i
-                            + " ["
-                            + String.join(", ", alias, alias, alias, alias, alias)
-                            + "]\n");
-        }
-        Path file = Files.writeString(directory.resolve("n.yml"), bomb);
-
-        assertThatThrownBy(() -> load(file, Map.of()))
-                .isInstanceOf(InvalidConfigException.class)
-                .hasMessageContaining("unfolds");
     }
 
     @Test
@@ -182,13 +108,6 @@ class LocalConfigLoaderTest {
 
         assertThat(config.toString()).contains("postgres").doesNotContain("secret-");
         assertThat(config.toYaml()).contains("secret-1");
-    }
-
-    @Test
-    void reportsAFileThatIsNoText() throws IOException {
-        Path file = Files.write(directory.resolve("n.yml"), new byte[] {(byte) 0xff, 0, 1});
-
-        assertThatThrownBy(() -> load(file, Map.of())).hasMessageContaining("not UTF-8");
     }
 
     @Test

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.merge.EffectiveConfig;
-import io.kumki.agent.postgres.TestKeys;
+import io.kumki.common.tls.TestKeys;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Collectors;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.SliceSettings;
-import io.kumki.agent.postgres.TestKeys;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
+import io.kumki.common.tls.TestKeys;
 import io.kumki.config.HostPort;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.Tags;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.postgres.ServerFixture;
-import io.kumki.agent.postgres.TestKeys;
+import io.kumki.common.tls.TestKeys;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;

@@ -22,4 +22,15 @@ class WalSegmentTest {
     void holdThePosition(int timeline, String position, long segment, String name) {
         assertThat(WalSegment.at(timeline, Lsn.parse(position), segment).name()).isEqualTo(name);
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0000000200000000000000FF, 16777216, 0/FF000000, 000000020000000100000000",
+        "0000000200000000000000FF.partial, 1048576, 0/FF00000, 000000020000000000000100",
+        "0000000A0000001A00000003, 1073741824, 1A/C0000000, 0000000A0000001B00000000"
+    })
+    void startAndSuccessorDependOnTheSize(String name, long size, String start, String next) {
+        assertThat(WalSegment.parse(name).start(size)).isEqualTo(Lsn.parse(start).bytes());
+        assertThat(WalSegment.parse(name).next(size).name()).isEqualTo(next);
+    }
 }

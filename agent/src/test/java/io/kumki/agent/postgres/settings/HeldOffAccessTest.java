@@ -49,6 +49,11 @@ class HeldOffAccessTest {
                         "a refusal",
                         "host all +staff 1.2.3.4 255.255.255.255 reject # no",
                         "host all +staff 1.2.3.4 255.255.255.255 reject"),
+                argumentSet("a host named like a method", "host all app reject md5", ""),
+                argumentSet(
+                        "a refusal in quotes",
+                        "local all app \"reject\"",
+                        "local all app \"reject\""),
                 argumentSet("by membership", "host all +staff all md5", ""),
                 argumentSet("by expression", "host all /^p.* all md5", ""),
                 argumentSet("from a file", "host all @roles all md5", ""),

@@ -338,4 +338,15 @@ class ListCommandTest {
                         +-------------------+----------------+---------+-----------+----+-------------+-----+------------+-----+------------------------------+
                         """);
     }
+
+    @Test
+    void a_former_leader_is_no_sync_standby_as_in_the_rest_api() {
+        assertThat(
+                        list(
+                                Views.batman()
+                                        .config(Map.of("synchronous_mode", true))
+                                        .sync("postgresql1", "postgresql0")))
+                .contains("| Replica |")
+                .doesNotContain("Sync Standby");
+    }
 }

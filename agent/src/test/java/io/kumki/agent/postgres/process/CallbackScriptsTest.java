@@ -16,7 +16,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class CallbacksTest {
+class CallbackScriptsTest {
 
     @TempDir private Path directory;
 

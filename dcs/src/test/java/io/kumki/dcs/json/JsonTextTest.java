@@ -1,8 +1,7 @@
-package io.kumki.ctl.output;
+package io.kumki.dcs.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.dcs.json.JsonText;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;

@@ -9,7 +9,7 @@ import io.vertx.core.Vertx;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class InspectionIT {
+class EtcdInspectionIT {
 
     @Test
     void clusters_are_listed_and_a_dead_server_is_named() {

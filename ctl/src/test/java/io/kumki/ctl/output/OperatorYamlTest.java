@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-class YamlTextTest {
+class OperatorYamlTest {
 
     @Test
     void a_configuration_is_written_as_scripts_know_it() {

@@ -1,6 +1,5 @@
-package io.kumki.agent.postgres;
+package io.kumki.common.tls;
 
-import io.kumki.common.tls.Pem;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;

@@ -8,7 +8,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.postgresql.util.ServerErrorMessage;
 
-class LoginCheckTest {
+class NewSessionCheckTest {
     @ParameterizedTest
     @CsvSource({
         "53200, mcxt.c, NO_SESSIONS",

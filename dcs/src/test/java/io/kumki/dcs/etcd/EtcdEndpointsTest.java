@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Which servers are asked, and in which order: names, addresses, what etcd advertises. */
-class EndpointsTest {
+class EtcdEndpointsTest {
 
     static final EtcdEndpoint.Connector NONE =
             (uri, _) -> {

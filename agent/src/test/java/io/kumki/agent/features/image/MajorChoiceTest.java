@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** An image with PostgreSQL 15 and 17, on volumes of several versions. */
-class VersionsTest {
+class MajorChoiceTest {
 
     @ParameterizedTest
     @CsvSource(
