@@ -1,5 +1,6 @@
 package io.kumki.common.tls;
 
+import java.security.GeneralSecurityException;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertPathValidatorException;
 import java.security.cert.CertificateException;
@@ -13,7 +14,18 @@ import org.jspecify.annotations.Nullable;
 /** Says in plain words why a TLS handshake failed. */
 public final class HandshakeFailure {
 
+    private static final String REFUSED_BY_SERVER =
+            ".*Received fatal alert:.*(certificate|unknown_ca).*";
+
     private HandshakeFailure() {}
+
+    /** Whether either side has refused a certificate. */
+    public static boolean isByCertificate(@Nullable Throwable failure) {
+        return failure != null
+                && (failure instanceof GeneralSecurityException
+                        || String.valueOf(failure.getMessage()).matches(REFUSED_BY_SERVER)
+                        || isByCertificate(failure.getCause()));
+    }
 
     /**
      * Empty if the failure has nothing to do with TLS.
@@ -45,9 +57,7 @@ public final class HandshakeFailure {
                                 "%s's certificate is refused: %s".formatted(server, said);
                         case SSLException _ when said.contains("not an SSL/TLS record") ->
                                 server + " doesn't use TLS on this port";
-                        case SSLException _
-                                when said.matches(
-                                        ".*Received fatal alert: .*(certificate|unknown_ca).*") ->
+                        case SSLException _ when said.matches(REFUSED_BY_SERVER) ->
                                 "%s wants a valid client certificate from its CA; check %s"
                                         .formatted(server, certSetting);
                         case SSLException _ -> "TLS with %s failed: %s".formatted(server, said);

@@ -2,7 +2,6 @@ package io.kumki.common.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.files.GeneratedConf;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -35,7 +34,7 @@ class ForeignTextTest {
         String text = ForeignText.read(file);
 
         assertThat(text.lines()).hasSize(2).last().isEqualTo("work_mem = '4MB'");
-        assertThat(GeneratedConf.read(file)).containsEntry("work_mem", "4MB");
+
         Path copy = directory.resolve("copy");
         AtomicFiles.replace(copy, text, AtomicFiles.Access.OWNER);
         assertThat(copy).hasBinaryContent(latin);

@@ -91,6 +91,7 @@ class LibpqTlsTest {
     @Test
     void otherFailuresAreNotExplained() {
         assertThat(explain(new IOException("Connection refused"))).isEmpty();
+        assertThat(HandshakeFailure.isByCertificate(new SSLException("timed out"))).isFalse();
     }
 
     private static LibpqTls client(String mode, String files) {
@@ -119,6 +120,7 @@ class LibpqTlsTest {
             socket.startHandshake();
             return "connected as " + socket.getSession().getLocalPrincipal();
         } catch (SSLException e) {
+            assertThat(HandshakeFailure.isByCertificate(e)).isTrue();
             return explain(e).orElseThrow();
         }
     }

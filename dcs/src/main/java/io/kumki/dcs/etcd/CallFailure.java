@@ -10,8 +10,13 @@ import java.util.Locale;
  *
  * @param kind what may be done next
  * @param text code and description, for people
+ * @param certificate whether a certificate is the cause
  */
-record CallFailure(Kind kind, String text) {
+record CallFailure(Kind kind, String text, boolean certificate) {
+
+    CallFailure(Kind kind, String text) {
+        this(kind, text, false);
+    }
 
     enum Kind {
         /** Certainly not applied: any other endpoint may be asked, whatever the request. */
@@ -83,7 +88,9 @@ record CallFailure(Kind kind, String text) {
                         .orElse(description.replaceAll("\\s*Channel Pipeline: .*", "") + cause);
         String text = (status.getCode() + " " + words).strip();
         return new CallFailure(
-                kind(status.getCode(), description.toLowerCase(Locale.ROOT), sent), text);
+                kind(status.getCode(), description.toLowerCase(Locale.ROOT), sent),
+                text,
+                HandshakeFailure.isByCertificate(status.getCause()));
     }
 
     private static Kind kind(Status.Code code, String description, boolean sent) {

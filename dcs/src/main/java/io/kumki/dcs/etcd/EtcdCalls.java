@@ -5,6 +5,7 @@ import io.etcd.jetcd.api.ResponseHeader;
 import io.grpc.Channel;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.kumki.common.tls.HandshakeFailure;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -240,13 +241,17 @@ final class EtcdCalls {
          * No channel could be created, for example without a TLS file. Another endpoint may work.
          */
         private CallFailure unusable(Throwable failure) {
-            return new CallFailure(CallFailure.Kind.NOT_APPLIED, text(failure));
+            return new CallFailure(
+                    CallFailure.Kind.NOT_APPLIED,
+                    text(failure),
+                    HandshakeFailure.isByCertificate(failure));
         }
 
         /** If authentication fails, the request itself hasn't been sent. */
         private CallFailure notApplied(CallFailure failure) {
             return failure.kind() == CallFailure.Kind.IN_DOUBT
-                    ? new CallFailure(CallFailure.Kind.NOT_APPLIED, failure.text())
+                    ? new CallFailure(
+                            CallFailure.Kind.NOT_APPLIED, failure.text(), failure.certificate())
                     : failure;
         }
 
@@ -370,7 +375,7 @@ final class EtcdCalls {
             CallFailure.Kind kind =
                     inDoubt ? CallFailure.Kind.IN_DOUBT : CallFailure.Kind.NOT_APPLIED;
             double seconds = (nanoClock.getAsLong() - startNanos) / 1e9;
-            boolean certificate = last.text().contains("certificate");
+            boolean certificate = last.certificate();
             String advice =
                     certificate
                             ? "see docs/tasks/tls.md"

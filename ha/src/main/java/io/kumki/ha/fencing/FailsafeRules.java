@@ -190,7 +190,7 @@ public final class FailsafeRules {
             case PeerAnswer.Reached reached -> !reached.primary();
             case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
                     role.is(ServerRole.UNINITIALIZED)
-                            && (state.is(ServerState.STOPPED, ServerState.CREATING_REPLICA));
+                            && state.is(ServerState.STOPPED, ServerState.CREATING_REPLICA);
             case PeerAnswer.Unreachable _ -> false;
             case null -> false;
         };

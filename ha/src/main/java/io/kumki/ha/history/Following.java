@@ -196,6 +196,7 @@ public final class Following {
         }
     }
 
+    /** Whether a server feeds others now, or does so again in a moment. */
     private static boolean isUp(ServerState state) {
         return state.is(ServerState.RUNNING, ServerState.STARTING, ServerState.RESTARTING);
     }

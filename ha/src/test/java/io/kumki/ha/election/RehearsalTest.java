@@ -75,7 +75,7 @@ class RehearsalTest {
                             Roster.NONE,
                             List.of(),
                             List.of(),
-                            new HostIdentity(Map.of()));
+                            HostIdentity.AS_WRITTEN);
             SiteLoss loss = new SiteLoss(new Site("a"), map, cluster.rehearsal().standbys());
 
             List<String> elected = cluster.without(loss).elected();

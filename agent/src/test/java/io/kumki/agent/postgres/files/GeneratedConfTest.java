@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -60,5 +61,16 @@ class GeneratedConfTest {
     @Test
     void aFileThatCannotBeReadIsNotAnEmptyOne(@TempDir Path inTheWay) {
         assertThatThrownBy(() -> GeneratedConf.read(inTheWay)).isInstanceOf(IOException.class);
+    }
+
+    @Test
+    void aCommentInLatin1HidesNoSetting(@TempDir Path home) throws IOException {
+        Path file =
+                Files.writeString(
+                        home.resolve("latin.conf"),
+                        "# Größe\nwork_mem = '4MB'\n",
+                        StandardCharsets.ISO_8859_1);
+
+        assertThat(GeneratedConf.read(file)).containsEntry("work_mem", "4MB");
     }
 }
