@@ -1,12 +1,5 @@
 # What tools/test/run-kubernetes observes and checks.
 
-await() { # SECONDS WHAT COMMAND...
-    local end=$((SECONDS + $1))
-    until "${@:3}" >"$work/await.log" 2>&1; do
-        [ "$SECONDS" -lt "$end" ] || fail "waited $1 s until $2: $(<"$work/await.log")"
-        sleep 1
-    done
-}
 expect() { [ "$2" = "$3" ] || fail "$1 is '$2', not '$3'"; } # WHAT ACTUAL EXPECTED
 
 # Each command gets a process group, so that its children end with it.
