@@ -34,7 +34,7 @@ install_release() { # COMMIT HELM-ARGUMENT...
 
 step_last_release() {
     new_namespace
-    install_release 8135d98e
+    install_release "$(<tools/last-release)"
     # The new Jobs also work with the earlier image.
     upgrade --set database.config.work_mem=5MB
     expect work_mem "$(sql "$(leader)" 'SHOW work_mem')" 5MB
