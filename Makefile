@@ -43,7 +43,7 @@ test: deps ## the unit tests, and the main scenarios with a real etcd and Postgr
 	tools/test/run-tests smoke
 
 test-all: deps ## everything that CI runs, as root; ONLY= chooses parts, see CONTRIBUTING.md
-	TEST_KUBECONFIG="$(test_kubeconfig)" tools/test/run-tests $(or $(ONLY),smoke rest)
+	TEST_KUBECONFIG="$(test_kubeconfig)" $(if $(ONLY),tools/test/run-tests $(ONLY),.ci/run)
 
 sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MODE=all or some of those in docs/dev/simulation.md
 	tools/deps/install build

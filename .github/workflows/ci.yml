@@ -13,12 +13,16 @@ jobs:
   test:
     runs-on: ubuntu-24.04
     timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2]
     # The tests create network namespaces, and start a Docker engine of their own.
     container:
       image: debian:12
       options: --privileged --init --shm-size=10g --volume /var/lib/docker
     env:
-      ALL_PARTS: "yes"
+      SHARD: ${{ matrix.shard }}/${{ strategy.job-total }}
       DOCKER_HOST: unix:///run/kumki-docker.sock
     steps:
       - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates git make xz-utils
@@ -31,5 +35,5 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: test-reports
+          name: test-reports-${{ matrix.shard }}
           path: target/test-reports

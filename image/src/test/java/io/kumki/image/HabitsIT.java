@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -79,7 +78,6 @@ class HabitsIT {
     }
 
     @Test
-    @Tag("features")
     void aPythonScriptWithoutPythonEndsTheFirstStart() {
         bash("echo pass >1.py");
         assertThat(ended(containers.run("a", mounts("/var/lib/postgresql"), "PGPORT=5544", "")))
@@ -87,7 +85,6 @@ class HabitsIT {
     }
 
     @Test
-    @Tag("features")
     void helpIsTheAgents() {
         assertThat(docker("run", "--rm", "--network", "none", Docker.IMAGE, "--help"))
                 .contains("--dry-run");

@@ -31,7 +31,6 @@ import org.testcontainers.utility.DockerImageName;
 
 /** What one container of the image says where it can't run as it was started. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("features")
 class ImageIT {
 
     private static final String COPY = "cp -r /opt/kumki /tmp/k; ";

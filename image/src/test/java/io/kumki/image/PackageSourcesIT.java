@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * The Dockerfile's package sources, each played by a local one with an empty package. The builds
  * end before the agent's, and take Debian's packages from the layers of the image under test.
  */
-@Tag("features")
 class PackageSourcesIT {
 
     private static final String CITUS = "postgresql-17-citus-14.1";

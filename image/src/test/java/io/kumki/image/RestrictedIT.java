@@ -7,7 +7,6 @@ import static io.kumki.image.Containers.until;
 import static io.kumki.image.Docker.docker;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -52,7 +51,6 @@ class RestrictedIT {
     }
 
     @Test
-    @Tag("features")
     void aVolumeThatCannotBeTheDataDirectoryGetsARemedy() {
         asRoot("mkdir -m 700 /volume/lost+found; chown 0:999 /volume; chmod 2775 /volume");
         assertThat(ended(containers.run("a", VOLUME + "/data", PASSWORD, "")))
@@ -65,7 +63,6 @@ class RestrictedIT {
     }
 
     @Test
-    @Tag("features")
     void theDirectoriesThatAReadOnlyContainerNamesAreEnoughForBackups() {
         String forBackups = " --tmpfs /tmp --tmpfs /var/log/pgbackrest";
         assertThat(ended(containers.run("a", VOLUME + " --read-only", PASSWORD, "")))

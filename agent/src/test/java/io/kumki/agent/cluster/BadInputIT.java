@@ -28,7 +28,6 @@ class BadInputIT {
     private static final Duration LIMIT = Duration.ofSeconds(60);
 
     @Test
-    @Tag("features")
     void unusableConfigurationNamesEveryMistakeAndTouchesNothing() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();
@@ -47,7 +46,6 @@ class BadInputIT {
 
     /** Read-only and full volumes need a mount, which an ordinary user can't make. */
     @Test
-    @Tag("features")
     void aDataDirectoryThatWillNotDoIsNamedWithTheRemedy() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();
@@ -74,7 +72,6 @@ class BadInputIT {
     }
 
     @Test
-    @Tag("features")
     void occupiedPortOfTheApiEndsTheAgent() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL);
                 ServerSocket taken = new ServerSocket()) {
@@ -109,7 +106,6 @@ class BadInputIT {
     }
 
     @Test
-    @Tag("features")
     void silentEtcdAtStartIsNamedAndWaitedFor() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();

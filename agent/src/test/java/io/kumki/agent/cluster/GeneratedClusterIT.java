@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
  * A real cluster from the files of {@code kumkictl init}. The part with systemd is in {@code
  * tools/test/package-init}.
  */
-@Tag("features")
 class GeneratedClusterIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);

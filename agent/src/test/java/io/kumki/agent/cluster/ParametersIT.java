@@ -12,14 +12,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Parameters changed in a running cluster: wrong ones, those that wait for a restart, and those
  * whose order of restarts counts.
  */
-@Tag("features")
 class ParametersIT {
 
     private static final Duration SOON = Duration.ofSeconds(40);

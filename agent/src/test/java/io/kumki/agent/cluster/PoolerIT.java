@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
@@ -132,7 +131,6 @@ class PoolerIT extends EverydayPooling {
     @ParameterizedTest
     @ValueSource(strings = {"n1", "n2"})
     @Order(LAST)
-    @Tag("features")
     void abortsNoSlowLogin(String name) throws Exception {
         allowSlowAgentStarts();
         TestNode leader = leader().name.equals(name) ? poolers.switchOver() : leader();
@@ -175,7 +173,6 @@ class PoolerIT extends EverydayPooling {
     /** Without the groups' members, the rule about a group would refuse every client. */
     @Test
     @Order(LAST)
-    @Tag("features")
     void aNewAgentKeepsTheRulesWhileItCannotReadTheGroups() throws Exception {
         allowSlowAgentStarts();
         TestNode leader = leader();
@@ -194,7 +191,6 @@ class PoolerIT extends EverydayPooling {
     /** A pause empties the pools, which must not count as a server that refuses their logins. */
     @Test
     @Order(LATER)
-    @Tag("features")
     void aPauseDoesNotEndALongQueue() throws Exception {
         allowSlowAgentStarts();
         TestNode leader = leader();
@@ -233,7 +229,6 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(LAST)
-    @Tag("features")
     void hidesTheRestartOfAStandby() throws Exception {
         TestNode standby = standby();
         int port = FreePort.next();
@@ -269,7 +264,6 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(LAST + 1)
-    @Tag("features")
     void keepsRunningWithARefusedParameter() throws Exception {
         TestNode standby = standby();
         int port = readPorts.get(standby);
@@ -289,7 +283,6 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(LATER)
-    @Tag("features")
     void restartsAfterACrash() throws Exception {
         TestNode node = standby();
         int logged = node.logText().length();
@@ -316,7 +309,6 @@ class PoolerIT extends EverydayPooling {
 
     @Test
     @Order(LAST + 2)
-    @Tag("features")
     void resumesWithoutItsAgentAndIsAdoptedByTheNext() throws Exception {
         allowSlowAgentStarts();
         TestNode standby = standby();

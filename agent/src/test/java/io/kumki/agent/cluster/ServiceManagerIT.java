@@ -11,12 +11,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Signals, and what a service manager such as systemd is told. */
-@Tag("features")
 class ServiceManagerIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(40);

@@ -5,11 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tags are read again while agent and server run. */
-@Tag("features")
 class TagsIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

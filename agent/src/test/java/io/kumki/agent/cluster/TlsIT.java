@@ -12,7 +12,6 @@ import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.Test;
  * rewinder each show one of their own, with keys in three forms. The agents, too, answer only each
  * other and whoever shows a certificate.
  */
-@Tag("features")
 class TlsIT {
 
     @Test

@@ -29,7 +29,6 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,7 +40,6 @@ class ConnectionsIT {
     @TempDir private Path directory;
 
     @Test
-    @Tag("features")
     void aSlowLoginDoesNotFailTheBootstrap(@TempDir Path home) {
         try (ServerFixture slow = new ServerFixture(home, "slow", Map.of("post_auth_delay", "4"))) {
             ServerFixture.expectDone(
@@ -104,7 +102,6 @@ class ConnectionsIT {
     }
 
     @Test
-    @Tag("features")
     void aChangedPortCountsFromTheRestartOn() {
         try (ServerFixture pg = new ServerFixture(directory, "pg-1").bootstrapped()) {
             int port = FreePort.next();
@@ -136,7 +133,6 @@ class ConnectionsIT {
     }
 
     @Test
-    @Tag("features")
     void aServersCertificateIsVerifiedAsLibpqDoes() throws SQLException {
         TestKeys keys =
                 new TestKeys(directory.resolve("keys"))
