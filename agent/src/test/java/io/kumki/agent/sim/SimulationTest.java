@@ -102,7 +102,7 @@ class SimulationTest {
                         Mode.SICK,
                         (Function<Situation, Decision>) BrokenRules::restartsDamagedStandby,
                         "no acknowledged commit is lost",
-                        3L),
+                        81L),
                 argumentSet(
                         "replaced data is elected",
                         Mode.PITR,
@@ -126,7 +126,7 @@ class SimulationTest {
                         Mode.SNAPSHOT,
                         (Function<Situation, Decision>) BrokenRules::startsMarkedSnapshots,
                         "never started again",
-                        1L),
+                        2L),
                 argumentSet(
                         "votes aren't final",
                         Mode.UNFENCED,
@@ -192,7 +192,7 @@ class SimulationTest {
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::comparesNothing,
                         "the best wins",
-                        1L),
+                        67L),
                 argumentSet(
                         "no comparison of logs before following",
                         Mode.PLAIN,
@@ -204,13 +204,13 @@ class SimulationTest {
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::handsOverBlindly,
                         "a switchover loses nothing",
-                        106L),
+                        376L),
                 argumentSet(
                         "a restarted primary lets clients in at once",
                         Mode.SYNC,
                         (Function<Situation, Decision>) BrokenRules::letsClientsIn,
                         "what a client sees is never lost",
-                        60L),
+                        129L),
                 argumentSet(
                         "in maintenance mode old data may lead",
                         Mode.PAUSED,
