@@ -111,8 +111,9 @@ class OutsideTextsFuzzTest {
 
     private static Path file(String text) {
         try {
-            return Files.write(
-                    directory.resolve("auto.conf"), text.getBytes(StandardCharsets.UTF_8));
+            Path file = directory.resolve("auto.conf");
+            Files.deleteIfExists(file); // ext4 would flush a file that is truncated and rewritten
+            return Files.write(file, text.getBytes(StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
