@@ -75,7 +75,7 @@
     <build.output>target</build.output>
 
     <!-- JVM of the tests: as small as the product's, so that memory mistakes show here -->
-    <test.jvm.args>-Xmx256m -XX:+UseSerialGC -XX:+UseTransparentHugePages -XX:TieredStopAtLevel=1 -Djdk.virtualThreadScheduler.parallelism=32 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
+    <test.jvm.args>-Xmx256m -XX:+UseSerialGC -XX:+UseTransparentHugePages -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m -Djdk.virtualThreadScheduler.parallelism=32 --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</test.jvm.args>
     <!-- ends a test method that hangs; generous, because a busy machine is several times slower -->
     <test.timeout>5 m</test.timeout>
     <it.timeout>20 m</it.timeout>
