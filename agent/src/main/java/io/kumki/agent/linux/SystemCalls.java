@@ -1,6 +1,5 @@
 package io.kumki.agent.linux;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
@@ -13,6 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.StructLayout;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.VarHandle;
+import java.util.Arrays;
 
 /**
  * System calls that Java lacks. Each blocks its thread. All throw {@link SystemCallException} with
@@ -42,51 +42,42 @@ public final class SystemCalls {
     private static final VarHandle ERRNO =
             STATE.varHandle(java.lang.foreign.MemoryLayout.PathElement.groupElement("errno"));
 
-    private static final Linker.Option CAPTURES_ERRNO = Linker.Option.captureCallState("errno");
+    private static final int ARGUMENTS = 6;
 
-    private static final MethodHandle OPEN =
-            variadic("open", 2, FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
-
-    private static final MethodHandle IOCTL =
-            variadic("ioctl", 2, FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS));
-
-    private static final MethodHandle WRITE =
-            plain("write", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG));
-
-    private static final MethodHandle CLOSE =
-            plain("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
-
-    private static final MethodHandle FLOCK =
-            plain("flock", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
-
-    private static final MethodHandle KILL =
-            plain("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
-
-    private static final MethodHandle SOCKET =
-            plain("socket", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT));
-
-    private static final MethodHandle SENDTO =
-            plain(
-                    "sendto",
+    /**
+     * Calls any function that takes and returns integers or pointers. On 64-bit Linux each of those
+     * fills one register, and a function ignores the registers that it doesn't need. A handle for
+     * each function would add a tenth to the CPU time of the agent's start.
+     */
+    @SuppressWarnings("restricted") // declared in the jar's manifest: Enable-Native-Access
+    private static final MethodHandle ANY_FUNCTION =
+            LINKER.downcallHandle(
                     FunctionDescriptor.of(
-                            JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
-
-    /** Called by its number, because C libraries before glibc 2.36 have no function for it. */
-    private static final MethodHandle PIDFD_OPEN =
-            variadic(
-                    "syscall",
-                    1,
-                    FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG));
+                            JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG,
+                            JAVA_LONG),
+                    Linker.Option.captureCallState("errno"),
+                    Linker.Option.firstVariadicArg(1));
 
     /** The same on every architecture that JDK 25 runs on; see {@code asm-generic/unistd.h}. */
     private static final long SYS_PIDFD_OPEN = 434;
 
-    private static final MethodHandle POLL =
-            plain("poll", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_LONG, JAVA_INT));
-
     private static final short POLLIN = 1;
 
-    private static final MethodHandle STRERROR = strerror();
+    private static final long LONGEST_TEXT = 256;
+
+    // looked up now, because a lookup waits while another thread loads a library from the disk
+    private static final MemorySegment CLOSE = find("close");
+    private static final MemorySegment FLOCK = find("flock");
+    private static final MemorySegment IOCTL = find("ioctl");
+    private static final MemorySegment KILL = find("kill");
+    private static final MemorySegment OPEN = find("open");
+    private static final MemorySegment POLL = find("poll");
+    private static final MemorySegment SENDTO = find("sendto");
+    private static final MemorySegment SIGNAL = find("signal");
+    private static final MemorySegment SOCKET = find("socket");
+    private static final MemorySegment STRERROR = find("strerror");
+    private static final MemorySegment SYSCALL = find("syscall");
+    private static final MemorySegment WRITE = find("write");
 
     private SystemCalls() {}
 
@@ -100,52 +91,25 @@ public final class SystemCalls {
      */
     public static int open(String path, int flags) throws SystemCallException {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            int result;
-            try {
-                result = (int) OPEN.invokeExact(state, arena.allocateFrom(path), flags);
-            } catch (Throwable e) {
-                throw broken("open", e);
-            }
-            return (int) checked(result, state, "open " + path);
+            return call(OPEN, "open " + path, arena.allocateFrom(path).address(), flags);
         }
     }
 
     /**
-     * @param argument what the kernel reads or writes; a native segment
+     * @param argument what the kernel reads or writes; a segment of the caller's confined arena
      */
     public static void ioctl(int fd, long request, MemorySegment argument, String name)
             throws SystemCallException {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            int result;
-            try {
-                result = (int) IOCTL.invokeExact(state, fd, request, argument);
-            } catch (Throwable e) {
-                throw broken("ioctl", e);
-            }
-            checked(result, state, "ioctl " + name);
-        }
+        call(IOCTL, "ioctl " + name, fd, request, argument.address());
     }
 
     /** Writes all bytes in one call. A short write is an error. */
     public static void write(int fd, byte[] bytes) throws SystemCallException {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            long result;
-            try {
-                result =
-                        (long)
-                                WRITE.invokeExact(
-                                        state,
-                                        fd,
-                                        arena.allocateFrom(JAVA_BYTE, bytes),
-                                        (long) bytes.length);
-            } catch (Throwable e) {
-                throw broken("write", e);
-            }
-            if (checked(result, state, "write") != bytes.length) {
-                throw new SystemCallException("write", 0, "only " + result + " bytes written");
+            long buffer = arena.allocateFrom(JAVA_BYTE, bytes).address();
+            int written = call(WRITE, "write", fd, buffer, bytes.length);
+            if (written != bytes.length) {
+                throw new SystemCallException("write", 0, "only " + written + " bytes written");
             }
         }
     }
@@ -157,16 +121,7 @@ public final class SystemCalls {
      * @throws SystemCallException with {@link SystemCallException#EWOULDBLOCK} if the lock is held
      */
     public static void flock(int fd, String name) throws SystemCallException {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            int result;
-            try {
-                result = (int) FLOCK.invokeExact(state, fd, LOCK_EX_NB);
-            } catch (Throwable e) {
-                throw broken("flock", e);
-            }
-            checked(result, state, "flock " + name);
-        }
+        call(FLOCK, "flock " + name, fd, LOCK_EX_NB);
     }
 
     /** Signals one process. */
@@ -174,44 +129,16 @@ public final class SystemCalls {
         if (pid <= 0) {
             throw new IllegalArgumentException(pid + " would signal a group of processes");
         }
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            int result;
-            try {
-                result = (int) KILL.invokeExact(state, Math.toIntExact(pid), signal);
-            } catch (Throwable e) {
-                throw broken("kill", e);
-            }
-            checked(result, state, "kill " + pid);
-        }
+        call(KILL, "kill " + pid, Math.toIntExact(pid), signal);
     }
 
-    /** Gives a signal its default action. It is rarely needed, so it is linked only now. */
+    /** Gives a signal its default action. */
     public static void restoreDefault(int signal) throws SystemCallException {
-        MethodHandle call = plain("signal", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, JAVA_LONG));
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            long result;
-            try {
-                result = (long) call.invokeExact(state, signal, 0L);
-            } catch (Throwable e) {
-                throw broken("signal", e);
-            }
-            checked(result, state, "signal " + signal);
-        }
+        call(SIGNAL, "signal " + signal, signal, 0);
     }
 
     public static void close(int fd) throws SystemCallException {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            int result;
-            try {
-                result = (int) CLOSE.invokeExact(state, fd);
-            } catch (Throwable e) {
-                throw broken("close", e);
-            }
-            checked(result, state, "close");
-        }
+        call(CLOSE, "close", fd);
     }
 
     /**
@@ -219,39 +146,23 @@ public final class SystemCalls {
      * @return the new file descriptor
      */
     static int socket(int family, int type) throws SystemCallException {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            int result;
-            try {
-                result = (int) SOCKET.invokeExact(state, family, type, 0);
-            } catch (Throwable e) {
-                throw broken("socket", e);
-            }
-            return (int) checked(result, state, "socket");
-        }
+        return call(SOCKET, "socket", family, type, 0);
     }
 
     /** Sends one datagram to {@code address}, a {@code struct sockaddr}. */
     static void sendTo(int fd, byte[] bytes, int flags, MemorySegment address, String name)
             throws SystemCallException {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            long result;
-            try {
-                result =
-                        (long)
-                                SENDTO.invokeExact(
-                                        state,
-                                        fd,
-                                        arena.allocateFrom(JAVA_BYTE, bytes),
-                                        (long) bytes.length,
-                                        flags,
-                                        address,
-                                        (int) address.byteSize());
-            } catch (Throwable e) {
-                throw broken("sendto", e);
-            }
-            checked(result, state, "sendto " + name);
+            long buffer = arena.allocateFrom(JAVA_BYTE, bytes).address();
+            call(
+                    SENDTO,
+                    "sendto " + name,
+                    fd,
+                    buffer,
+                    bytes.length,
+                    flags,
+                    address.address(),
+                    address.byteSize());
         }
     }
 
@@ -259,16 +170,8 @@ public final class SystemCalls {
      * @return a descriptor that becomes readable when the process ends; no child inherits it
      */
     static int pidfdOpen(long pid) throws SystemCallException {
-        try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
-            long result;
-            try {
-                result = (long) PIDFD_OPEN.invokeExact(state, SYS_PIDFD_OPEN, pid, 0L);
-            } catch (Throwable e) {
-                throw broken("syscall", e);
-            }
-            return (int) checked(result, state, "pidfd_open " + pid);
-        }
+        // called by its number, because C libraries before glibc 2.36 have no function for it
+        return call(SYSCALL, "pidfd_open " + pid, SYS_PIDFD_OPEN, pid, 0);
     }
 
     /**
@@ -276,69 +179,54 @@ public final class SystemCalls {
      */
     static boolean awaitReadable(int fd, int limitMillis) throws SystemCallException {
         try (Arena arena = Arena.ofConfined()) {
-            MemorySegment state = arena.allocate(STATE);
             MemorySegment pollfd = arena.allocate(JAVA_LONG); // int fd, short events, short revents
             pollfd.set(JAVA_INT, 0, fd);
             pollfd.set(JAVA_SHORT, JAVA_INT.byteSize(), POLLIN);
-            int result;
-            try {
-                result = (int) POLL.invokeExact(state, pollfd, 1L, limitMillis);
-            } catch (Throwable e) {
-                throw broken("poll", e);
+            return call(POLL, "poll", pollfd.address(), 1, limitMillis) > 0;
+        } catch (SystemCallException e) {
+            if (e.errno() == SystemCallException.EINTR) {
+                return false;
             }
-            boolean signalled =
-                    result < 0 && (int) ERRNO.get(state, 0L) == SystemCallException.EINTR;
-            return !signalled && checked(result, state, "poll") > 0;
+            throw e;
         }
     }
-
-    private static long checked(long result, MemorySegment state, String call)
-            throws SystemCallException {
-        if (result < 0) {
-            int errno = (int) ERRNO.get(state, 0L);
-            throw new SystemCallException(call, errno, text(errno));
-        }
-        return result;
-    }
-
-    @SuppressWarnings("restricted") // the C library ends its texts with a zero
-    private static String text(int errno) {
-        try {
-            MemorySegment text = (MemorySegment) STRERROR.invokeExact(errno);
-            return text.reinterpret(LONGEST_TEXT).getString(0);
-        } catch (Throwable e) {
-            throw broken("strerror", e);
-        }
-    }
-
-    private static final long LONGEST_TEXT = 256;
 
     /**
-     * {@code invokeExact} declares every throwable, but C throws none. An exception therefore means
-     * a handle with wrong types, which is a bug. Errors of the JVM pass through unchanged.
+     * Calls a function that returns -1 if it fails.
+     *
+     * @param what names the call in the error message
      */
-    private static IllegalStateException broken(String call, Throwable e) {
-        if (e instanceof Error error) {
-            throw error;
+    @SuppressWarnings("restricted") // the C library ends its texts with a zero
+    private static int call(MemorySegment function, String what, long... arguments)
+            throws SystemCallException {
+        try (Arena arena = Arena.ofConfined()) {
+            MemorySegment state = arena.allocate(STATE);
+            // a function that returns an int leaves the register's upper half undefined
+            int result = (int) invoke(function, state, arguments);
+            if (result != -1) {
+                return result;
+            }
+            int errno = (int) ERRNO.get(state, 0L);
+            MemorySegment text = MemorySegment.ofAddress(invoke(STRERROR, state, errno));
+            throw new SystemCallException(what, errno, text.reinterpret(LONGEST_TEXT).getString(0));
         }
-        return new IllegalStateException("the C library's " + call + " can't be called", e);
     }
 
-    private static MethodHandle variadic(String name, int fixed, FunctionDescriptor types) {
-        return handle(name, types, CAPTURES_ERRNO, Linker.Option.firstVariadicArg(fixed));
+    private static MemorySegment find(String function) {
+        return LINKER.defaultLookup().findOrThrow(function);
     }
 
-    private static MethodHandle plain(String name, FunctionDescriptor types) {
-        return handle(name, types, CAPTURES_ERRNO);
-    }
-
-    private static MethodHandle strerror() {
-        return handle("strerror", FunctionDescriptor.of(ADDRESS, JAVA_INT));
-    }
-
-    @SuppressWarnings("restricted") // declared in the jar's manifest: Enable-Native-Access
-    private static MethodHandle handle(
-            String name, FunctionDescriptor types, Linker.Option... options) {
-        return LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow(name), types, options);
+    private static long invoke(MemorySegment function, MemorySegment state, long... arguments) {
+        long[] all = Arrays.copyOf(arguments, ARGUMENTS);
+        try {
+            return (long)
+                    ANY_FUNCTION.invokeExact(
+                            function, state, all[0], all[1], all[2], all[3], all[4], all[5]);
+        } catch (Error e) {
+            throw e;
+        } catch (Throwable e) {
+            // C throws nothing, so this is a defect
+            throw new IllegalStateException("the C library can't be called", e);
+        }
     }
 }
