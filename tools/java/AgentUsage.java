@@ -38,9 +38,18 @@ record AgentUsage(LocalCluster.Node node) {
     }
 
     double cpuSeconds() throws IOException {
-        String stat = Files.readString(proc("stat"));
+        return cpuSeconds(proc("stat"), 11);
+    }
+
+    /** Of the programs that this JVM has started, and that have ended. */
+    static double cpuSecondsOfChildren() throws IOException {
+        return cpuSeconds(Path.of("/proc/self/stat"), 13);
+    }
+
+    private static double cpuSeconds(Path file, int userField) throws IOException {
+        String stat = Files.readString(file);
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
-        return (Long.parseLong(fields[11]) + Long.parseLong(fields[12])) / 100.0;
+        return (Long.parseLong(fields[userField]) + Long.parseLong(fields[userField + 1])) / 100.0;
     }
 
     private Path proc(String file) {

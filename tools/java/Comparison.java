@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Random;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Compares two distributions. Their clusters run side by side and are measured alternately, so that
@@ -15,6 +16,9 @@ public class Comparison {
             Integer.parseInt(System.getenv().getOrDefault("BENCH_ROUNDS", "7"));
     private static final String ONLY = System.getenv().getOrDefault("BENCH_ONLY", "");
     private static final int RESAMPLES = 2_000;
+    private static final int COLD_STARTS = 3;
+    private static final int IDLE_SECONDS = Bench.count("BENCH_IDLE_SECONDS", 120);
+    private static final int IDLE_SAMPLES = 3;
 
     private final LocalCluster before;
     private final LocalCluster now;
@@ -30,33 +34,86 @@ public class Comparison {
 
     /**
      * Arguments: distribution, directory for data, command prefix that drops root, the earlier
-     * distribution.
+     * distribution, and {@code --compare} or {@code --cost}.
      */
     public static void main(String[] args) throws Exception {
-        List<String> prefix = args[2].isBlank() ? List.of() : List.of(args[2].split(" "));
-        new Comparison(
-                        start(args[3], Path.of(args[1], "before"), prefix),
-                        start(args[0], Path.of(args[1], "now"), prefix))
-                .run();
+        System.out.printf(
+                "%-34s %-24s %-24s %s%n",
+                "median (range)", "before", "now", "now / before (95 % interval)");
+        if (args[4].equals("--cost")) {
+            Comparison last = coldStarts(args);
+            last.compare("kumkictl list, CPU ms", Comparison::list);
+            last.idle();
+        } else {
+            new Comparison(start(args, args[3], "before"), start(args, args[0], "now")).speed();
+        }
         System.exit(0);
     }
 
-    private static LocalCluster start(String distribution, Path home, List<String> prefix)
+    private static LocalCluster start(String[] args, String distribution, String name)
             throws Exception {
-        LocalCluster cluster = new LocalCluster(Path.of(distribution), home, prefix);
+        List<String> prefix = args[2].isBlank() ? List.of() : List.of(args[2].split(" "));
+        LocalCluster cluster =
+                new LocalCluster(Path.of(distribution), Path.of(args[1], name), prefix);
         Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
         cluster.start();
         WriteProbe.createTable(cluster);
         return cluster;
     }
 
-    private void run() throws Exception {
-        System.out.printf(
-                "%-34s %-24s %-24s %s%n",
-                "median (range) of " + ROUNDS + " rounds",
-                "before",
-                "now",
-                "now / before (95 % interval)");
+    /** The last two clusters keep running. */
+    private static Comparison coldStarts(String[] args) throws Exception {
+        List<Double> earlier = new ArrayList<>();
+        List<Double> later = new ArrayList<>();
+        for (int round = 1; ; round++) {
+            LocalCluster before = start(args, args[3], "before-" + round);
+            earlier.add(cpuMillis(before));
+            new Outages(before).configure(IdleBench.DEFAULT_TIMING);
+            LocalCluster now = start(args, args[0], "now-" + round);
+            later.add(cpuMillis(now));
+            new Outages(now).configure(IdleBench.DEFAULT_TIMING);
+            if (round == COLD_STARTS) {
+                print("cold start, CPU ms of an agent", earlier, later);
+                return new Comparison(before, now);
+            }
+            Thread closing = Thread.startVirtualThread(before::close);
+            now.close();
+            closing.join();
+        }
+    }
+
+    private static double list(LocalCluster cluster) throws Exception {
+        double used = AgentUsage.cpuSecondsOfChildren();
+        cluster.kumkictl("list");
+        return 1000 * (AgentUsage.cpuSecondsOfChildren() - used);
+    }
+
+    /** Both at the same time. The first half of the time is the warm-up. */
+    private void idle() throws Exception {
+        TimeUnit.SECONDS.sleep(IDLE_SECONDS / 2);
+        int seconds = Math.ceilDiv(IDLE_SECONDS, 2 * IDLE_SAMPLES);
+        List<Double> earlier = new ArrayList<>();
+        List<Double> later = new ArrayList<>();
+        for (int sample = 0; sample < IDLE_SAMPLES; sample++) {
+            double usedBefore = cpuMillis(before);
+            double usedNow = cpuMillis(now);
+            TimeUnit.SECONDS.sleep(seconds);
+            earlier.add((cpuMillis(before) - usedBefore) * 60 / seconds);
+            later.add((cpuMillis(now) - usedNow) * 60 / seconds);
+        }
+        print("idle agent, CPU ms per minute", earlier, later);
+    }
+
+    /** What the average agent has used since its start. */
+    private static double cpuMillis(LocalCluster cluster) throws Exception {
+        double seconds = 0;
+        for (LocalCluster.Node node : cluster.nodes) {
+            seconds += new AgentUsage(node).cpuSeconds();
+        }
+        return 1000 * seconds / cluster.nodes.size();
+    }
+
+    private void speed() throws Exception {
         for (String path : RestBench.PATHS) {
             Measurement rate = cluster -> RestBench.requestsPerSecond(cluster, path);
             compare(path + ", requests/s", rate);
@@ -77,6 +134,10 @@ public class Comparison {
             earlier.add(measure(before, measurement));
             later.add(measure(now, measurement));
         }
+        print(what, earlier, later);
+    }
+
+    private static void print(String what, List<Double> earlier, List<Double> later) {
         String interval = interval(earlier, later);
         earlier.sort(null);
         later.sort(null);
@@ -98,7 +159,7 @@ public class Comparison {
         Random random = new Random(1);
         double[] ratios = new double[RESAMPLES];
         for (int i = 0; i < RESAMPLES; i++) {
-            List<Integer> rounds = random.ints(ROUNDS, 0, ROUNDS).boxed().toList();
+            List<Integer> rounds = random.ints(later.size(), 0, later.size()).boxed().toList();
             ratios[i] =
                     median(rounds.stream().map(later::get).sorted().toList())
                             / median(rounds.stream().map(earlier::get).sorted().toList());

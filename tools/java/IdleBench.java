@@ -9,12 +9,14 @@ import java.util.concurrent.TimeUnit;
 /** Measures what idle agents use. All clusters are measured at the same time. */
 final class IdleBench {
 
+    static final String DEFAULT_TIMING = "{\"ttl\":30,\"loop_wait\":10,\"retry_timeout\":10}";
+
     private IdleBench() {}
 
     /** With the default timing. The first half of the time is the warm-up. */
     static void measure(Map<String, LocalCluster> clusters, int seconds, Figures figures)
             throws Exception {
-        configure(clusters, "{\"ttl\":30,\"loop_wait\":10,\"retry_timeout\":10}");
+        configure(clusters, DEFAULT_TIMING);
         TimeUnit.SECONDS.sleep(seconds / 2);
         sample(clusters, Math.ceilDiv(seconds, 2), figures);
         configure(clusters, "{\"ttl\":20,\"loop_wait\":2,\"retry_timeout\":5}");

@@ -261,6 +261,21 @@ final class LocalCluster implements AutoCloseable {
         return nodes.stream().filter(node -> status(node.rest() + "/primary") == 200).findFirst();
     }
 
+    /** Runs the distribution's kumkictl to its end. */
+    void kumkictl(String... arguments) throws IOException, InterruptedException {
+        Path log = home.resolve("kumkictl.log");
+        List<String> command =
+                new ArrayList<>(
+                        List.of(
+                                distribution + "/bin/kumkictl",
+                                "-c",
+                                nodes.getFirst().config().toString()));
+        command.addAll(List.of(arguments));
+        if (run(log, command).waitFor() != 0) {
+            throw new IOException("kumkictl failed; see " + log);
+        }
+    }
+
     void execute(Node node, String sql) throws SQLException {
         try (Connection connection = connect(node);
                 Statement statement = connection.createStatement()) {
@@ -374,16 +389,18 @@ final class LocalCluster implements AutoCloseable {
     /** Another cluster's port is free while its server restarts, so none is offered twice. */
     private static final Set<Integer> OFFERED = new HashSet<>();
 
-    /** The preferred port if it is free, else any free one. */
+    /** Linux gives outgoing connections the ports from this one on. */
+    private static final int FIRST_EPHEMERAL_PORT = 32_768;
+
+    /** The preferred port if it is free, else the next free one. */
     private static int port(int preferred) {
-        for (int candidate : new int[] {OFFERED.add(preferred) ? preferred : 0, 0}) {
-            try (ServerSocket socket =
-                    new ServerSocket(candidate, 1, InetAddress.getLoopbackAddress())) {
-                return socket.getLocalPort();
-            } catch (IOException taken) {
-                if (candidate == 0) {
-                    throw new IllegalStateException("no free port on loopback");
+        for (int candidate = preferred; candidate < FIRST_EPHEMERAL_PORT; candidate++) {
+            try (var _ = new ServerSocket(candidate, 1, InetAddress.getLoopbackAddress())) {
+                if (OFFERED.add(candidate)) {
+                    return candidate;
                 }
+            } catch (IOException _) {
+                // taken, so the next one is tried
             }
         }
         throw new IllegalStateException("no free port on loopback");
