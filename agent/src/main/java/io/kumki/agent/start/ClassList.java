@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
 /**
  * Merges class lists for {@code lib/make-class-archives}, and adds the lambdas and string
  * concatenations of Kumki's classes. The JVM names those by their place in a class file, so a
- * recorded list of them would be outdated by the next edit.
+ * recorded list of them would be outdated by the next edit. A line {@code @lambdas CLASS} asks for
+ * those of any other class.
  */
 public final class ClassList {
 
@@ -26,6 +27,8 @@ public final class ClassList {
             Pattern.compile(
                     "/(config|image|backup|verify|dump|restore|upgrade|passwords|rolling|procedure|citus|bootstrap|copy|rewind|routes|metrics)/");
 
+    private static final String LAMBDAS = "@lambdas ";
+
     private ClassList() {}
 
     public static void main(String[] files) throws IOException {
@@ -33,9 +36,11 @@ public final class ClassList {
         for (String file : files) {
             Files.readAllLines(Path.of(file)).forEach(line -> lines.add(line.split(" id: ", 2)[0]));
         }
-        lines.forEach(System.out::println);
+        lines.stream().filter(line -> !line.startsWith(LAMBDAS)).forEach(System.out::println);
         for (String line : lines) {
-            if (line.startsWith("io/kumki/") && !RARE.matcher(line).find()) {
+            if (line.startsWith(LAMBDAS)) {
+                printCallSites(line.substring(LAMBDAS.length()));
+            } else if (line.startsWith("io/kumki/") && !RARE.matcher(line).find()) {
                 printCallSites(line);
             }
         }
