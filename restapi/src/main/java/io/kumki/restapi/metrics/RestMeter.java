@@ -136,4 +136,9 @@ public final class RestMeter {
     public void lagged(long nanos) {
         lag.record(Duration.ofNanos(Math.max(0, nanos)));
     }
+
+    /** Grows as long as the listener's thread runs its timer. */
+    public long lagSamples() {
+        return lag.count();
+    }
 }

@@ -95,7 +95,9 @@ public final class RestServer {
 
     private synchronized void watch() {
         if (!closed) {
-            probe = SelfProbe.start(this::target, ports.pace(), this::reopen);
+            probe =
+                    SelfProbe.start(
+                            this::target, ports.meter()::lagSamples, ports.pace(), this::reopen);
         }
     }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
@@ -30,6 +31,9 @@ import org.slf4j.LoggerFactory;
  * Calls the local {@code GET /liveness} over a real socket from a separate thread. Any answer shows
  * that the listener works, even 503 or a refused certificate. After several calls without an
  * answer, the listener counts as unresponsive.
+ *
+ * <p>A call costs an idle agent much CPU time. So most calls are skipped while the listener's
+ * thread is seen to run, and the last call was answered.
  */
 final class SelfProbe implements AutoCloseable {
 
@@ -38,6 +42,9 @@ final class SelfProbe implements AutoCloseable {
     private static final byte[] REQUEST =
             "GET /liveness HTTP/1.0\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
+    /** The most calls in a row that are skipped. */
+    static final int SKIPS = 5;
+
     private final ScheduledExecutorService thread =
             Executors.newSingleThreadScheduledExecutor(task -> {
                 Thread own = new Thread(task, "kumki-rest-self-probe");
@@ -45,9 +52,12 @@ final class SelfProbe implements AutoCloseable {
                 return own;
             });
     private final Supplier<Target> target;
+    private final LongSupplier progress;
     private final Pace pace;
     private final Consumer<String> unresponsive;
     private int failures;
+    private int skipped;
+    private long lastProgress;
 
     /**
      * @param interval from one call to the next
@@ -61,18 +71,28 @@ final class SelfProbe implements AutoCloseable {
     /** Where the listener should be. */
     record Target(String host, int port, boolean tls) {}
 
-    private SelfProbe(Supplier<Target> target, Pace pace, Consumer<String> unresponsive) {
+    SelfProbe(
+            Supplier<Target> target,
+            LongSupplier progress,
+            Pace pace,
+            Consumer<String> unresponsive) {
         this.target = target;
+        this.progress = progress;
         this.pace = pace;
         this.unresponsive = unresponsive;
     }
 
     /**
+     * @param progress a number that grows while the listener's thread runs
      * @param unresponsive called with the last failure each time the listener counts as
      *     unresponsive
      */
-    static SelfProbe start(Supplier<Target> target, Pace pace, Consumer<String> unresponsive) {
-        SelfProbe probe = new SelfProbe(target, pace, unresponsive);
+    static SelfProbe start(
+            Supplier<Target> target,
+            LongSupplier progress,
+            Pace pace,
+            Consumer<String> unresponsive) {
+        SelfProbe probe = new SelfProbe(target, progress, pace, unresponsive);
         long millis = pace.interval().toMillis();
         Future<?> _ =
                 probe.thread.scheduleWithFixedDelay(
@@ -81,8 +101,15 @@ final class SelfProbe implements AutoCloseable {
     }
 
     /** Must not throw, or the executor would stop scheduling it. */
-    private void look() {
+    void look() {
         try {
+            long before = lastProgress;
+            lastProgress = progress.getAsLong();
+            if (failures == 0 && lastProgress != before && skipped < SKIPS) {
+                skipped++;
+                return;
+            }
+            skipped = 0;
             Optional<String> failure = failure(target.get(), pace.patience());
             failures = failure.isPresent() ? failures + 1 : 0;
             if (failures >= pace.failures()) {
