@@ -4,7 +4,7 @@ package io.kumki.agent.linux;
 public final class ProcessExit implements AutoCloseable {
 
     /** A native call can't be interrupted, so the thread's flag is checked this often. */
-    private static final int STEP_MILLIS = 1000;
+    private static final int STEP_MILLIS = 30_000;
 
     private final int descriptor;
 
@@ -24,11 +24,11 @@ public final class ProcessExit implements AutoCloseable {
 
     /** Blocks until the process has ended. A zombie counts as ended. */
     public void await() throws SystemCallException, InterruptedException {
-        while (!SystemCalls.awaitReadable(descriptor, STEP_MILLIS)) {
+        do {
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
-        }
+        } while (!SystemCalls.awaitReadable(descriptor, STEP_MILLIS));
     }
 
     @Override

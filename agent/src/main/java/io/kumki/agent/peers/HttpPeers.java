@@ -20,6 +20,7 @@ import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.HttpMethod;
+import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.ClientSSLOptions;
 import java.net.URI;
@@ -60,7 +61,9 @@ public final class HttpPeers implements Peers {
             Supplier<ClientSSLOptions> tls) {
         this.client =
                 vertx.createHttpClient(
-                        new HttpClientOptions().setConnectTimeout(1_000).setKeepAlive(false));
+                        new HttpClientOptions().setConnectTimeout(1_000).setKeepAlive(false),
+                        // no connection is kept, and the cleaner would wake the agent every second
+                        new PoolOptions().setCleanerPeriod(60_000));
         this.tls = tls;
         this.clock = clock;
         this.authorization = authorization;

@@ -122,12 +122,20 @@ final class MachineProbe {
      * On another thread, because the name server may have died too, and no verdict may wait for it.
      */
     private void lookUpAgain() {
+        if (isLiteral(agent) && isLiteral(server)) {
+            return;
+        }
         lookup.startIfDue(
                 Duration.ZERO,
                 () -> {
                     agent = resolved(agent);
                     server = resolved(server);
                 });
+    }
+
+    private static boolean isLiteral(InetSocketAddress known) {
+        return !known.isUnresolved()
+                && known.getHostString().equals(known.getAddress().getHostAddress());
     }
 
     private @Nullable SocketChannel connect(int attempts) throws IOException {

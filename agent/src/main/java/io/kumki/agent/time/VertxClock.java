@@ -4,6 +4,9 @@ import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.LongSupplier;
 
 /**
  * The real clock, on one Vert.x context. The one place where the loop's time comes from. It counts
@@ -11,22 +14,39 @@ import java.time.Instant;
  */
 public final class VertxClock implements LoopClock {
 
-    /**
-     * Timers don't run while the machine is suspended: a long wait looks at the clock this often.
-     */
+    /** Timers don't run while the machine is suspended, so no timer is longer than this. */
     private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
 
     private final Vertx vertx;
     private final Context context;
+    private final LongSupplier bootNanos;
+
+    /** The waits that are too long for a timer. One periodic timer checks them all. */
+    private final Queue<Wait> distant = new ConcurrentLinkedQueue<>();
 
     public VertxClock(Vertx vertx, Context context) {
+        this(vertx, context, BootTime::nanos);
+    }
+
+    VertxClock(Vertx vertx, Context context, LongSupplier bootNanos) {
         this.vertx = vertx;
         this.context = context;
+        this.bootNanos = bootNanos;
+        vertx.setPeriodic(LOOK_AGAIN.toMillis(), _ -> armNearWaits());
+    }
+
+    private void armNearWaits() {
+        long now = nanos();
+        for (Wait wait : distant) {
+            if (wait.until - now <= LOOK_AGAIN.toNanos() && distant.remove(wait)) {
+                wait.next();
+            }
+        }
     }
 
     @Override
     public long nanos() {
-        return BootTime.nanos();
+        return bootNanos.getAsLong();
     }
 
     @Override
@@ -44,7 +64,7 @@ public final class VertxClock implements LoopClock {
     private final class Wait implements Timer {
         private final long until;
         private final Runnable task;
-        private volatile long id;
+        private volatile long id = -1; // no timer yet
         private volatile boolean cancelled;
 
         Wait(long until, Runnable task) {
@@ -54,12 +74,13 @@ public final class VertxClock implements LoopClock {
 
         void next() {
             Duration left = Duration.ofNanos(until - nanos());
+            if (left.compareTo(LOOK_AGAIN) > 0) {
+                distant.add(this);
+                return;
+            }
             // Vert.x has no timer below a millisecond, and rounding down would fire too early
             long millis = Math.max(1, left.plusNanos(999_999).toMillis());
-            id =
-                    vertx.setTimer(
-                            Math.min(millis, LOOK_AGAIN.toMillis()),
-                            _ -> context.runOnContext(_ -> look()));
+            id = vertx.setTimer(millis, _ -> context.runOnContext(_ -> look()));
         }
 
         private void look() {
@@ -76,6 +97,7 @@ public final class VertxClock implements LoopClock {
         @Override
         public void cancel() {
             cancelled = true;
+            distant.remove(this);
             vertx.cancelTimer(id);
         }
     }

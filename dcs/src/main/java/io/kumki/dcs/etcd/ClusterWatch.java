@@ -29,7 +29,7 @@ final class ClusterWatch implements WatchStream.Receiver {
 
     private static final Logger LOG = LoggerFactory.getLogger(ClusterWatch.class);
 
-    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(6);
 
     /** The timeout of a progress request. */
     private static final Duration SILENCE_LIMIT = Duration.ofSeconds(2);
@@ -59,7 +59,6 @@ final class ClusterWatch implements WatchStream.Receiver {
     private boolean closed;
     private Duration pause = FIRST_PAUSE;
     private long lastHeardNanos;
-    private long askedNanos;
     private boolean asked;
     private long timer = -1;
 
@@ -84,12 +83,12 @@ final class ClusterWatch implements WatchStream.Receiver {
      * @param readRevision of the last full read, 0 if there was none
      */
     void start(ChangeListener newListener, Context newListenerContext, long readRevision) {
+        boolean started = listener != null;
         listener = newListener;
         listenerContext = newListenerContext;
-        if (stream != null || timer >= 0) {
+        if (started) {
             return; // only the listener changes
         }
-        timer = vertx.setPeriodic(SILENCE_LIMIT.toMillis() / 2, _ -> checkAlive());
         Optional<EtcdEndpoint> endpoint = endpoints.preferred();
         if (readRevision > 0 && endpoint.isPresent()) {
             open(endpoint.get(), readRevision);
@@ -109,9 +108,7 @@ final class ClusterWatch implements WatchStream.Receiver {
 
     void close() {
         closed = true;
-        if (timer >= 0) {
-            vertx.cancelTimer(timer);
-        }
+        vertx.cancelTimer(timer);
         if (stream != null) {
             stream.cancel();
             stream = null;
@@ -167,6 +164,7 @@ final class ClusterWatch implements WatchStream.Receiver {
         asked = false;
         lastHeardNanos = nanoClock.getAsLong();
         stream = WatchStream.open(endpoint, prefix, revision, token(), this);
+        checkAliveIn(SILENCE_LIMIT);
     }
 
     private Optional<String> token() {
@@ -217,6 +215,7 @@ final class ClusterWatch implements WatchStream.Receiver {
                 report(Change.ANY);
             }
         }
+        checkAliveIn(created ? PROGRESS_INTERVAL : SILENCE_LIMIT);
         response.getEventsList().stream()
                 .filter(event -> event.getKv().getModRevision() > startRevision)
                 .forEach(this::report);
@@ -259,18 +258,19 @@ final class ClusterWatch implements WatchStream.Receiver {
         };
     }
 
+    private void checkAliveIn(Duration delay) {
+        vertx.cancelTimer(timer);
+        timer = vertx.setTimer(delay.toMillis(), _ -> checkAlive());
+    }
+
     private void checkAlive() {
         if (stream == null) {
             return;
         }
-        long now = nanoClock.getAsLong();
         if (asked || !created) {
-            long since = asked ? askedNanos : lastHeardNanos;
-            if (now - since >= SILENCE_LIMIT.toNanos()) {
-                endpoints.failed(stream.endpoint());
-                giveUp("silent for " + (now - lastHeardNanos) / 1_000_000 + " ms");
-            }
-        } else if (now - lastHeardNanos >= PROGRESS_INTERVAL.toNanos()) {
+            endpoints.failed(stream.endpoint());
+            giveUp("silent for " + (nanoClock.getAsLong() - lastHeardNanos) / 1_000_000 + " ms");
+        } else {
             ask();
         }
     }
@@ -278,7 +278,7 @@ final class ClusterWatch implements WatchStream.Receiver {
     private void ask() {
         if (stream != null) {
             asked = true;
-            askedNanos = nanoClock.getAsLong();
+            checkAliveIn(SILENCE_LIMIT);
             stream.askProgress();
         }
     }

@@ -173,7 +173,8 @@ public final class Connections {
         }
     }
 
-    void closeSilent(long nowNanos) {
+    /** Returns the time until the next connection can reach the idle timeout. */
+    Duration closeSilent(long nowNanos) {
         handshaking.removeIf(channel -> !channel.isOpen());
         List<Channel> leaving = new ArrayList<>();
         open.forEach((connection, state) -> {
@@ -187,6 +188,10 @@ public final class Connections {
             open.remove(connection);
             ListeningSocket.cut(connection);
         });
+        return longest(Phase.SILENT)
+                .map(open::get)
+                .map(state -> SILENCE.minusNanos(nowNanos - state.sinceNanos()))
+                .orElse(SILENCE);
     }
 
     private Optional<Channel> longest(Phase phase) {

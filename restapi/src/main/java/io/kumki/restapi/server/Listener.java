@@ -14,6 +14,7 @@ import io.vertx.core.file.FileSystemOptions;
 import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.net.ServerSSLOptions;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -26,6 +27,7 @@ final class Listener {
 
     private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
 
+    /** The least time between two searches for silent connections. */
     private static final long SWEEP_MILLIS = 1_000;
 
     /**
@@ -149,20 +151,23 @@ final class Listener {
         server.invalidRequestHandler(routes::invalid);
         return server.listen()
                 .map(listening -> {
-                    vertx.setPeriodic(SWEEP_MILLIS, _ -> connections.closeSilent(view.nowNanos()));
-                    measureLag(vertx, ports);
+                    sweepAndMeasureLag(vertx, ports, connections);
                     streams.begin();
                     return new Listener(vertx, listening, socket, routes, streams, prepared);
                 });
     }
 
-    private static void measureLag(Vertx vertx, RestServer.Ports ports) {
-        long dueNanos = ports.view().nowNanos() + LAG_MILLIS * 1_000_000;
+    /** One timer does both, because each timer wakes an idle agent. */
+    private static void sweepAndMeasureLag(
+            Vertx vertx, RestServer.Ports ports, Connections connections) {
+        Duration untilNext = connections.closeSilent(ports.view().nowNanos());
+        long millis = Math.clamp(untilNext.toMillis() + 1, SWEEP_MILLIS, LAG_MILLIS);
+        long dueNanos = ports.view().nowNanos() + millis * 1_000_000;
         vertx.setTimer(
-                LAG_MILLIS,
+                millis,
                 _ -> {
                     ports.meter().lagged(ports.view().nowNanos() - dueNanos);
-                    measureLag(vertx, ports);
+                    sweepAndMeasureLag(vertx, ports, connections);
                 });
     }
 

@@ -11,6 +11,8 @@ import io.netty.channel.socket.DatagramChannel;
 import io.netty.channel.socket.InternetProtocolFamily;
 import io.vertx.core.net.SocketAddress;
 import io.vertx.core.spi.transport.Transport;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -53,6 +55,11 @@ final class WatchedTransport implements io.vertx.core.transport.Transport {
         return new Watched();
     }
 
+    /** Netty wakes a thread every second unless the thread has a timer. */
+    private static void keepAsleep(ScheduledExecutorService acceptor) {
+        var _ = acceptor.scheduleAtFixedRate(() -> {}, 1, 1, TimeUnit.DAYS);
+    }
+
     private final class Arrival extends ChannelInitializer<Channel> {
         @Override
         protected void initChannel(Channel connection) {
@@ -71,6 +78,12 @@ final class WatchedTransport implements io.vertx.core.transport.Transport {
                 channel.pipeline()
                         .addLast(
                                 new ChannelInboundHandlerAdapter() {
+                                    @Override
+                                    public void channelActive(ChannelHandlerContext context) {
+                                        keepAsleep(context.executor());
+                                        context.fireChannelActive();
+                                    }
+
                                     @Override
                                     public void channelRead(
                                             ChannelHandlerContext context, Object message)

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -109,6 +110,7 @@ public final class StallWatch implements AutoCloseable {
         Optional<ProcessIdentity> server = process.postmaster().filter(_ -> primary);
         if (!server.equals(watched.map(Watched::server))) {
             watched = server.flatMap(this::watch);
+            LockSupport.unpark(thread);
         }
     }
 
@@ -149,6 +151,10 @@ public final class StallWatch implements AutoCloseable {
     }
 
     private void check() throws InterruptedException {
+        if (watched.isEmpty()) {
+            LockSupport.park(); // until follow() finds a primary
+            return;
+        }
         boolean stalled = current().isPresent();
         Thread.sleep(STEP);
         Watched now = watched.filter(known -> known.server().alive()).orElse(null);
