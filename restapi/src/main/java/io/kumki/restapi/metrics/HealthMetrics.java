@@ -1,7 +1,6 @@
 package io.kumki.restapi.metrics;
 
 import io.kumki.dcs.cluster.ClusterView;
-import io.kumki.health.Finding;
 import io.kumki.health.Question;
 import io.kumki.health.TransactionAges;
 import io.kumki.health.Verdict;
@@ -9,6 +8,8 @@ import io.kumki.restapi.HealthControl;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.probes.Probes;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * The verdict as {@code kumki_health_*}. The leader exports it, or every member while there is no
@@ -55,22 +56,20 @@ final class HealthMetrics {
                     "answer",
                     verdict.reply(question).answer().name());
         }
-        for (Finding one : verdict.findings()) {
-            long alike =
-                    verdict.findings().stream()
-                            .filter(other ->
-                                    other.check() == one.check()
-                                            && other.severity() == one.severity())
-                            .count();
-            meters.gauge(
-                    "kumki_health_findings",
-                    "Findings that kumkictl doctor explains",
-                    alike,
-                    "check",
-                    one.check().name(),
-                    "level",
-                    one.severity().label());
-        }
+        verdict.findings().stream()
+                .collect(
+                        Collectors.groupingBy(
+                                one -> Map.entry(one.check(), one.severity()),
+                                Collectors.counting()))
+                .forEach((kind, count) ->
+                        meters.gauge(
+                                "kumki_health_findings",
+                                "Findings that kumkictl doctor explains",
+                                count,
+                                "check",
+                                kind.getKey().name(),
+                                "level",
+                                kind.getValue().label()));
         for (Question question : Question.values()) {
             verdict.reply(question)
                     .evidenceAge()
