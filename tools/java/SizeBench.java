@@ -218,7 +218,13 @@ public class SizeBench {
         await("loop iterations", () -> metric("kumki_loop_turns_total") >= turns + 3);
         send("GET", node.rest() + "/primary", "", 200).join();
         int members = cluster.members().size();
-        int slots = cluster.get(node.rest() + "/config").orElseThrow().path("slots").size();
+        // GET /config fails while the stored configuration is too large
+        int slots =
+                node.data()
+                        .resolve("pg_replslot")
+                        .toFile()
+                        .list((_, name) -> name.startsWith("slot"))
+                        .length;
         print(
                 "with %,d members and %,d slots in etcd, the agent leads with %d members and %,d slots",
                 10 * LIMITS.members, LIMITS.slots + 1, members, slots);
