@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.common.background.Background;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,7 +14,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import javax.net.ssl.SSLException;
-import javax.net.ssl.SSLServerSocket;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -107,13 +107,15 @@ class LibpqTlsTest {
 
     private static String handshake(String server, LibpqTls client) throws IOException {
         InetAddress here = InetAddress.getLoopbackAddress();
-        try (var listener =
-                        (SSLServerSocket)
-                                keys.context(server)
-                                        .getServerSocketFactory()
-                                        .createServerSocket(0, 1, here);
+        try (var listener = new ServerSocket(0, 1, here);
                 var socket = (SSLSocket) client.createSocket(here, listener.getLocalPort());
-                var accepted = (SSLSocket) listener.accept()) {
+                var plain = listener.accept()) {
+            // only the plain socket is closed, because closing TLS in a handshake can block
+            var accepted =
+                    (SSLSocket)
+                            keys.context(server)
+                                    .getSocketFactory()
+                                    .createSocket(plain, null, false);
             accepted.setWantClientAuth(true);
             // the client reports the outcome
             var _ = Background.platform("server").run(accepted::startHandshake);

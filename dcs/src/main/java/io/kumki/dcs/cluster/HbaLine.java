@@ -31,11 +31,11 @@ public record HbaLine(String text, List<List<String>> fields) {
         return parse(file.lines().toList());
     }
 
-    /** A record without a comment. */
+    /** A record without a comment, and without blanks at its end. */
     public static HbaLine of(String text) {
         Cursor cursor = new Cursor(text);
         List<List<String>> fields = new ArrayList<>();
-        while (!cursor.rest().isEmpty()) {
+        while (cursor.at < text.length()) {
             fields.add(cursor.list());
         }
         return new HbaLine(text, List.copyOf(fields));
