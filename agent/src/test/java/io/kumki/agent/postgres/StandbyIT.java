@@ -32,6 +32,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.AfterEach;
@@ -85,6 +86,17 @@ class StandbyIT {
                 primary.server.stop(StopMode.IMMEDIATE, Optional.of(LIMIT), ShutdownListener.NONE));
         LocalServer alone = standby.observeUntil(seen -> !streaming(seen));
         assertThat(timeline(alone)).isEqualTo(2);
+    }
+
+    @Test
+    void unreadableSettingsHideNoData() throws IOException {
+        expectDone(standby.server.startAsStandby(followPrimary(), LIMIT, new Cancellation()));
+        standby.observeUntil(StandbyIT::streaming);
+
+        Files.setPosixFilePermissions(standby.dataDir().resolve("postgresql.conf"), Set.of());
+
+        assertThat(standby.anotherAgent().observe().control().orElseThrow().standbySignal())
+                .isTrue();
     }
 
     @Test

@@ -324,9 +324,7 @@ public final class ServerObserver {
                     ControlFile.read(installation.programs(), dataDir)
                             .toControlData(
                                     standby,
-                                    standby
-                                            && !files.recoverySettings()
-                                                    .containsKey(RecoverySettings.CONNINFO),
+                                    standby && !showsUpstream(),
                                     DataDirectories.backupLabel(dataDir));
             Optional<String> mismatch =
                     serverRuns ? Optional.empty() : CheckpointSegment.missing(dataDir, control);
@@ -343,6 +341,18 @@ public final class ServerObserver {
                     DataDirectories.restoredByHand(dataDir) ? control.asRestored() : control);
         } catch (IOException e) {
             return new DataDirectory.Unreadable(dataDir + ": " + e);
+        }
+    }
+
+    /**
+     * Settings that can't be read mustn't hide intact data, or an election wouldn't wait for it.
+     */
+    private boolean showsUpstream() {
+        try {
+            return files.recoverySettings().containsKey(RecoverySettings.CONNINFO);
+        } catch (IOException e) {
+            LOG.atDebug().addKeyValue("error", e.toString()).log("can't read the settings");
+            return false;
         }
     }
 }
