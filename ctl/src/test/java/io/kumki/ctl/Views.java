@@ -8,7 +8,9 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ReplicationState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Site;
@@ -194,6 +196,8 @@ public final class Views {
                 new ClusterStatus(Optional.of(new Lsn(0x40004E8L)), new TreeMap<>(), List.of()),
                 history,
                 Optional.empty(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 1);
     }
 
@@ -208,6 +212,8 @@ public final class Views {
                 view.status(),
                 view.history(),
                 view.failsafe(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 view.revision() + 1);
     }
 
@@ -222,6 +228,8 @@ public final class Views {
                 view.status(),
                 view.history(),
                 view.failsafe(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 view.revision() + 1);
     }
 }

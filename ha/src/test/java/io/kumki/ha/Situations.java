@@ -9,7 +9,9 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ReplicationState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Site;
@@ -1128,6 +1130,8 @@ public final class Situations {
                 status,
                 history,
                 failsafe,
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 revision);
     }
 

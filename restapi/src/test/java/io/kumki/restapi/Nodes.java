@@ -9,7 +9,9 @@ import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.dcs.cluster.ReplicationState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
@@ -69,6 +71,8 @@ public final class Nodes {
                                         Optional.of("2026-07-01T10:00:00+00:00"),
                                         Optional.of("n1")))),
                 Optional.empty(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 60);
     }
 
@@ -157,6 +161,8 @@ public final class Nodes {
                 view.status(),
                 view.history(),
                 view.failsafe(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 view.revision());
     }
 

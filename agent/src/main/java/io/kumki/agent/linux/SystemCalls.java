@@ -126,10 +126,10 @@ public final class SystemCalls {
 
     /** Signals one process. */
     public static void kill(long pid, int signal) throws SystemCallException {
-        if (pid <= 0) {
+        if (pid <= 0 || pid > Integer.MAX_VALUE) {
             throw new IllegalArgumentException(pid + " would signal a group of processes");
         }
-        call(KILL, "kill " + pid, Math.toIntExact(pid), signal);
+        call(KILL, "kill " + pid, pid, signal);
     }
 
     /** Gives a signal its default action. */

@@ -37,7 +37,7 @@ public final class VertxClock implements LoopClock {
 
     private void armNearWaits() {
         long now = nanos();
-        for (Wait wait : distant) {
+        for (Wait wait : distant.toArray(Wait[]::new)) {
             if (wait.until - now <= LOOK_AGAIN.toNanos() && distant.remove(wait)) {
                 wait.next();
             }

@@ -218,8 +218,8 @@ class BackupVerifyIT {
     void theReplayFollowsANewTimeline() throws Exception {
         awaitBackups(second, 2);
         String newer = second.json("/backups").at("/1/label").asText();
-        Programs.Result expired =
-                Programs.run(
+        Tools.Result expired =
+                Tools.run(
                         LIMIT,
                         List.of(
                                 "pgbackrest",

@@ -127,8 +127,8 @@ class BadInputIT {
             first.start();
             cluster.awaitLeader(LIMIT);
             TestNode foreign = cluster.nodes.getLast();
-            Programs.Result initdb =
-                    Programs.run(
+            Tools.Result initdb =
+                    Tools.run(
                             LIMIT,
                             List.of(
                                     InstalledPostgres.BIN + "/initdb",

@@ -82,8 +82,8 @@ class CitusCtlIT {
         String hosts =
                 Files.readString(citus.leader(0).config())
                         .replaceFirst("(?s).*?hosts: (\\S+).*", "$1");
-        Programs.Result result =
-                Programs.run(
+        Tools.Result result =
+                Tools.run(
                         Duration.ofSeconds(30),
                         Stream.concat(
                                         Stream.of("etcdctl", "--endpoints=" + hosts),

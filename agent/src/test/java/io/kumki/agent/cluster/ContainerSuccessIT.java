@@ -160,14 +160,13 @@ class ContainerSuccessIT {
                 .define(PROGRAMS);
     }
 
-    private static Programs.Result workMem(
-            SingleContainer db, String role, Map<String, String> keys) {
+    private static Tools.Result workMem(SingleContainer db, String role, Map<String, String> keys) {
         String password =
                 keys.get(role.equals("postgres") ? "agent-password" : "replication-password");
         String login =
                 "host=127.0.0.1 dbname=postgres port=%d user=%s password=%s"
                         .formatted(db.port, role, password);
-        return Programs.run(
+        return Tools.run(
                 UpgradeCluster.LIMIT, List.of("psql", "-XwAt", login, "-c", "SHOW work_mem"));
     }
 

@@ -158,7 +158,7 @@ abstract class EverydayPooling extends PooledCluster {
         String dump = cluster.home().resolve("dump.sql").toString();
         assertThat(run(leader.pgPort, BIN + "pg_dump", "-f", dump).exitCode()).isZero();
         leader.execute("CREATE DATABASE copy OWNER app");
-        Programs.Result load =
+        Tools.Result load =
                 run(
                         poolers.port(older),
                         BIN + "psql",
@@ -192,7 +192,7 @@ abstract class EverydayPooling extends PooledCluster {
                 .isZero();
         assertThat(Path.of(dump)).content().contains("CREATE SCHEMA kumki_pooler");
         leader.execute("CREATE DATABASE restored");
-        Programs.Result load =
+        Tools.Result load =
                 run(
                         leader.pgPort,
                         BIN + "psql",

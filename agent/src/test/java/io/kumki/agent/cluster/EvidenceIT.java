@@ -387,7 +387,7 @@ class EvidenceIT {
     }
 
     private static void run(String... command) {
-        Programs.Result result = Programs.run(Duration.ofSeconds(60), List.of(command));
+        Tools.Result result = Tools.run(Duration.ofSeconds(60), List.of(command));
         assertThat(result.exitCode()).as(result.output()).isZero();
     }
 }

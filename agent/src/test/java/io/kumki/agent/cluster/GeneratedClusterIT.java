@@ -142,8 +142,8 @@ class GeneratedClusterIT {
                 : ServedChain.of(first.address, port, Optional.empty(), LIMIT);
     }
 
-    private Programs.Result writeToEtcd(String pair) {
-        return Programs.run(
+    private Tools.Result writeToEtcd(String pair) {
+        return Tools.run(
                 LIMIT,
                 List.of(
                         "etcdctl",
@@ -165,7 +165,7 @@ class GeneratedClusterIT {
     }
 
     private String clientVariable(String name) {
-        return Programs.run(
+        return Tools.run(
                         LIMIT,
                         List.of(
                                 "sh",

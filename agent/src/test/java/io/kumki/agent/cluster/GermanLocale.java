@@ -16,8 +16,8 @@ final class GermanLocale {
     static Map<String, String> in(Path directory) {
         Path locale = directory.resolve(NAME);
         if (!Files.exists(locale)) {
-            Programs.Result made =
-                    Programs.run(
+            Tools.Result made =
+                    Tools.run(
                             Duration.ofMinutes(2),
                             List.of("localedef", "-i", "de_DE", "-f", "UTF-8", locale.toString()));
             if (made.exitCode() != 0) {

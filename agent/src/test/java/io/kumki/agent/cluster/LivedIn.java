@@ -45,8 +45,8 @@ final class LivedIn {
                 Objects.requireNonNull(LivedIn.class.getResourceAsStream("lived-in.sql"))) {
             Files.copy(text, script);
         }
-        Programs.Result load =
-                Programs.run(
+        Tools.Result load =
+                Tools.run(
                         TestCluster.HEALTHY,
                         List.of(
                                 "env",

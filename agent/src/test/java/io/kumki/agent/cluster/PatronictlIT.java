@@ -52,7 +52,7 @@ class PatronictlIT {
         List<String> command =
                 new ArrayList<>(List.of(PATRONICTL.toString(), "-c", config().toString()));
         command.addAll(List.of(arguments));
-        Programs.Result result = Programs.run(Duration.ofSeconds(60), command);
+        Tools.Result result = Tools.run(Duration.ofSeconds(60), command);
         assertThat(result.exitCode()).as(command + ": " + result.output()).isZero();
         return result.output();
     }

@@ -154,8 +154,8 @@ abstract class PooledCluster {
     }
 
     /** Runs a client program as the role {@code app}. */
-    static Programs.Result run(int port, String... command) {
-        return Programs.run(
+    static Tools.Result run(int port, String... command) {
+        return Tools.run(
                 Duration.ofSeconds(60),
                 Stream.concat(
                                 Stream.of(

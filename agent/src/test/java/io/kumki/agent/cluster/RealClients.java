@@ -105,8 +105,8 @@ final class RealClients implements AutoCloseable {
 
     /** Runs pg_dump through a pooler, on the writers' server connections. */
     void dumpThrough(TestNode node) {
-        Programs.Result dump =
-                Programs.run(
+        Tools.Result dump =
+                Tools.run(
                         TestCluster.HEALTHY,
                         List.of(
                                 "env",

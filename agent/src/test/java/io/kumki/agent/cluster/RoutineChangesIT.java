@@ -207,8 +207,7 @@ class RoutineChangesIT {
 
     private static String verdict(GeneratedMachine machine) {
         String url = GeneratedMachine.withTestPorts("https://" + machine.address + ":8008/verdict");
-        return Programs.run(
-                        LIMIT, List.of("curl", "-sS", "--cacert", machine.tls("ca.crt") + "", url))
+        return Tools.run(LIMIT, List.of("curl", "-sS", "--cacert", machine.tls("ca.crt") + "", url))
                 .output();
     }
 

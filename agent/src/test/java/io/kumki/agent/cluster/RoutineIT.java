@@ -123,10 +123,10 @@ class RoutineIT {
     }
 
     private void program(String name, String... arguments) {
-        Programs.Result result =
-                Programs.run(
+        Tools.Result result =
+                Tools.run(
                         LIMIT,
-                        Programs.with(
+                        Tools.with(
                                 List.of(
                                         "env",
                                         "PGDATA=" + first.data(),

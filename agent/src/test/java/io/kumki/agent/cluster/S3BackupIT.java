@@ -87,8 +87,8 @@ class S3BackupIT {
 
     private Process startServer(Path s3) throws IOException {
         Files.createDirectories(s3.resolve("data/backups")); // the bucket
-        Programs.Result certificate =
-                Programs.run(
+        Tools.Result certificate =
+                Tools.run(
                         LIMIT,
                         List.of(
                                 "openssl",

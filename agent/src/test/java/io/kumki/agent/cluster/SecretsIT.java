@@ -164,9 +164,8 @@ class SecretsIT {
         }
     }
 
-    private static Programs.Result agent(TestNode node, String option) {
-        return Programs.run(
-                SOON, Programs.with(Distribution.kumki(), option, node.config().toString()));
+    private static Tools.Result agent(TestNode node, String option) {
+        return Tools.run(SOON, Tools.with(Distribution.kumki(), option, node.config().toString()));
     }
 
     private static boolean writes(TestNode node) throws Exception {

@@ -27,7 +27,7 @@ class SickPrimaryIT {
             sick.execute("CREATE TABLE orders AS SELECT 1");
 
             assertThat(
-                            Programs.run(
+                            Tools.run(
                                             LIMIT,
                                             List.of(
                                                     "prlimit",
@@ -67,7 +67,7 @@ class SickPrimaryIT {
             Path pidFile = sick.data().resolve("postmaster.pid");
             Path pipe = sick.dir.resolve("pipe");
             long postmaster = sick.postmaster().orElseThrow();
-            assertThat(Programs.run(LIMIT, List.of("mkfifo", pipe.toString())).exitCode()).isZero();
+            assertThat(Tools.run(LIMIT, List.of("mkfifo", pipe.toString())).exitCode()).isZero();
             sick.freezeServer();
             Files.move(pipe, pidFile, StandardCopyOption.REPLACE_EXISTING);
             try {

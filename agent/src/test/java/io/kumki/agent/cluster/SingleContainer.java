@@ -59,7 +59,7 @@ final class SingleContainer implements AutoCloseable {
                 Files.exists(PROGRAMS.resolve("17/complete")),
                 "NOT TESTED: run tools/deps/fetch-upgrade-programs 17");
         assumeTrue(
-                Programs.run(
+                Tools.run(
                                         UpgradeCluster.LIMIT,
                                         Stream.concat(UNSHARE.stream(), Stream.of("true")).toList())
                                 .exitCode()
@@ -161,7 +161,7 @@ final class SingleContainer implements AutoCloseable {
                                         + " port="
                                         + port));
         Stream.of(statements).forEach(statement -> command.add("--command=" + statement));
-        Programs.Result result = Programs.run(UpgradeCluster.LIMIT, command);
+        Tools.Result result = Tools.run(UpgradeCluster.LIMIT, command);
         assertThat(result.exitCode()).as(result.output()).isZero();
         return result.output().strip();
     }

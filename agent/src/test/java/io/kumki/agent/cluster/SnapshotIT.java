@@ -89,7 +89,7 @@ class SnapshotIT {
     }
 
     private static void run(List<String> command) {
-        Programs.Result result = Programs.run(Duration.ofSeconds(60), command);
+        Tools.Result result = Tools.run(Duration.ofSeconds(60), command);
         assertThat(result.exitCode()).as(result.output()).isZero();
     }
 }

@@ -276,7 +276,7 @@ class StandbyClusterIT {
     }
 
     private String kumkictl(String... arguments) {
-        Programs.Result result = Programs.kumkictl(site, SOON, arguments);
+        Tools.Result result = Tools.kumkictl(site, SOON, arguments);
         assertThat(result.exitCode()).as(result.output() + describe()).isZero();
         return result.output();
     }

@@ -108,9 +108,7 @@ final class TestNode {
     void startFrom(Path distribution, String... javaOptions) {
         String options =
                 "-Dkumki.runtime-directory=" + runtime + " " + String.join(" ", javaOptions);
-        start(
-                Programs.with(
-                        Distribution.launcher(distribution, "kumki", options), config.toString()));
+        start(Tools.with(Distribution.launcher(distribution, "kumki", options), config.toString()));
     }
 
     /** Starts another program as this node's agent, such as a peer's daemon. */
@@ -156,7 +154,7 @@ final class TestNode {
                                 "-l",
                                 dir.resolve("by-hand.log").toString()));
         command.addAll(List.of(arguments));
-        Programs.Result result = Programs.run(Duration.ofSeconds(60), command);
+        Tools.Result result = Tools.run(Duration.ofSeconds(60), command);
         if (result.exitCode() != 0) {
             throw new AssertionError(result.output());
         }

@@ -117,8 +117,8 @@ final class TestRepository {
 
     /** Restores a backup without an agent, and returns when it has replayed the whole archive. */
     void restore(String backup, TestNode copy) throws IOException {
-        Programs.Result restored =
-                Programs.run(
+        Tools.Result restored =
+                Tools.run(
                         LIMIT,
                         List.of(
                                 "pgbackrest",

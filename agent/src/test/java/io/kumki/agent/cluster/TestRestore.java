@@ -40,8 +40,8 @@ final class TestRestore {
         String from =
                 "postgresql://replicator:%s@127.0.0.1:%d"
                         .formatted(TestNode.PASSWORD, source.pgPort);
-        Programs.Result copied =
-                Programs.run(
+        Tools.Result copied =
+                Tools.run(
                         LIMIT,
                         List.of(BIN + "pg_basebackup", "-c", "fast", "-D", data + "", "-d", from));
         if (copied.exitCode() != 0) {

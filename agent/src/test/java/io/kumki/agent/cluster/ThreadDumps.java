@@ -43,7 +43,7 @@ final class ThreadDumps {
                         "Thread.dump_to_file",
                         "-overwrite",
                         file.toString());
-        Programs.Result result = Programs.run(Duration.ofSeconds(15), command);
+        Tools.Result result = Tools.run(Duration.ofSeconds(15), command);
         if (Files.notExists(file)) {
             throw new IOException("agent " + pid + " gave no thread dump: " + result.output());
         }

@@ -189,8 +189,8 @@ class UpgradeCheckIT {
 
     private void changeChecksums(String option) throws SQLException {
         standby.stop();
-        Programs.Result result =
-                Programs.run(
+        Tools.Result result =
+                Tools.run(
                         UpgradeCluster.LIMIT,
                         List.of(
                                 PROGRAMS + "/17/bin/pg_checksums",

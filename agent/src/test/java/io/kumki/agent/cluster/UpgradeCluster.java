@@ -195,8 +195,8 @@ final class UpgradeCluster implements AutoCloseable {
 
     void assertStandbysPassAmcheck(int major) throws SQLException {
         for (TestNode node : List.of(standby, reserve)) {
-            Programs.Result result =
-                    Programs.run(
+            Tools.Result result =
+                    Tools.run(
                             LIMIT,
                             client(major, "pg_amcheck", node, "--heapallindexed", "postgres"));
             assertThat(result.exitCode()).as(result.output()).isZero();

@@ -78,8 +78,8 @@ final class WallClock {
             step(Duration.ZERO);
             Path source = Files.writeString(directory.resolve("wall-clock.c"), SOURCE);
             library = directory.resolve("wall-clock.so");
-            Programs.Result made =
-                    Programs.run(
+            Tools.Result made =
+                    Tools.run(
                             Duration.ofMinutes(1),
                             List.of(
                                     "cc",

@@ -16,6 +16,8 @@ import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.Situation;
@@ -94,6 +96,8 @@ class FailsafePromiseTest {
                 none.status(),
                 none.history(),
                 none.failsafe(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 9);
     }
 

@@ -7,6 +7,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
@@ -164,6 +166,8 @@ class NameWatchTest {
                         empty.status(),
                         empty.history(),
                         empty.failsafe(),
+                        RestoreState.NONE,
+                        ProcedureState.NONE,
                         revision++),
                 nanos,
                 TTL);

@@ -8,6 +8,8 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.ServerRole;
@@ -155,6 +157,8 @@ class RestartScheduleTest {
                 ClusterStatus.NONE,
                 TimelineHistory.UNKNOWN,
                 Optional.empty(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 1);
     }
 }

@@ -7,7 +7,7 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfigLoader;
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Site;
@@ -152,7 +152,7 @@ class AgentConfigurationTest {
     }
 
     private static void awaitCopy(Path directory) throws Exception {
-        Await.until(
+        Poll.until(
                 "the copy",
                 () -> Files.exists(directory.resolve("data/patroni.dynamic.json")),
                 exists -> exists);

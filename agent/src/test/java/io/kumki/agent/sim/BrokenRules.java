@@ -5,6 +5,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.ha.Rules;
 import io.kumki.ha.history.Following;
 import io.kumki.ha.model.Action;
@@ -354,6 +356,8 @@ final class BrokenRules {
                 ClusterStatus.NONE,
                 view.history(),
                 view.failsafe(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 view.revision());
     }
 
@@ -368,6 +372,8 @@ final class BrokenRules {
                 view.status(),
                 view.history(),
                 view.failsafe(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 0);
     }
 

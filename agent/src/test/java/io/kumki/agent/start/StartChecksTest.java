@@ -12,6 +12,8 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.nio.file.Files;
@@ -96,6 +98,8 @@ class StartChecksTest {
                         ClusterStatus.NONE,
                         TimelineHistory.UNKNOWN,
                         Optional.empty(),
+                        RestoreState.NONE,
+                        ProcedureState.NONE,
                         1);
         return StartChecks.joinRefusal(
                 cluster, node, EffectiveConfig.merge(node, Map.of()).postgres());

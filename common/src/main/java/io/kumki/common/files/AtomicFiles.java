@@ -89,6 +89,12 @@ public final class AtomicFiles {
      */
     public static void replace(Path file, byte[] content, Ownership ownership) throws IOException {
         Path draft = Files.createTempFile(file.resolveSibling("."), ".kumki-", ".new");
+        replace(file, draft, content, ownership);
+    }
+
+    /** Uses an empty draft that the caller has created. */
+    public static void replace(Path file, Path draft, byte[] content, Ownership ownership)
+            throws IOException {
         try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
             Channels.newOutputStream(channel).write(content);
             ownership.giveTo(draft);

@@ -19,13 +19,12 @@ import org.junit.jupiter.api.Test;
 
 /**
  * The manual names every variable and every port. Its table of variables is made from {@link
- * EnvironmentVariables}: {@code mvn -pl agent -am test -Dtest=ContainerDocumentTest
+ * EnvironmentVariables}: {@code mvn -pl config -am test -Dtest=ContainerDocumentTest
  * -Dsurefire.failIfNoSpecifiedTests=false -Dkumki.write-variables=true} regenerates it.
  */
 class ContainerDocumentTest {
 
-    private static final Path TOP =
-            Path.of("").toAbsolutePath().endsWith("agent") ? Path.of("..") : Path.of("");
+    private static final Path TOP = Path.of("..");
     private static final Path DOCUMENT =
             TOP.resolve("docs/reference/container-variables.md").normalize();
     private static final String BEGIN = "<!-- variables: made by ContainerDocumentTest -->\n";

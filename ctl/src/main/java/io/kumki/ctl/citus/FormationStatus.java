@@ -11,6 +11,7 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.sql.Login;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.dcs.cluster.ShownRole;
 import io.kumki.health.Parallel;
 import io.kumki.health.Report;
@@ -72,7 +73,8 @@ public final class FormationStatus {
             boolean shown =
                     problem.startsWith("group ")
                             ? chosen.stream()
-                                    .anyMatch(group -> problem.startsWith("group " + group + ":"))
+                                    .map(ReportPhrases::about)
+                                    .anyMatch(problem::startsWith)
                             : only.isEmpty();
             if (shown) {
                 status.problems.add(problem);

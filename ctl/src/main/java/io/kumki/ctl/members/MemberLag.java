@@ -15,10 +15,7 @@ record MemberLag(String receiveLsn, Object receiveLag, String replayLsn, Object 
 
     private static final double MIB = 1024 * 1024;
 
-    /**
-     * @param state as shown; if an agent publishes only one position, the state decides which one
-     *     it is
-     */
+    /** If an agent publishes only one position, it is the received one while the member streams. */
     static MemberLag of(Member member, ClusterStatus status) {
         Optional<Lsn> received = member.wal().received();
         Optional<Lsn> replayed = member.wal().replayed();

@@ -43,33 +43,6 @@ public record ClusterView(
         failsafe = failsafe.map(map -> Collections.unmodifiableSortedMap(new TreeMap<>(map)));
     }
 
-    /** A cluster that never ran a procedure. */
-    public ClusterView(
-            Optional<String> initialize,
-            Leadership leadership,
-            SortedMap<MemberName, Member> members,
-            Optional<DynamicConfig> config,
-            FailoverRequest failover,
-            SyncState sync,
-            ClusterStatus status,
-            TimelineHistory history,
-            Optional<SortedMap<MemberName, String>> failsafe,
-            long revision) {
-        this(
-                initialize,
-                leadership,
-                members,
-                config,
-                failover,
-                sync,
-                status,
-                history,
-                failsafe,
-                RestoreState.NONE,
-                ProcedureState.NONE,
-                revision);
-    }
-
     /** A store in which this cluster has no key. */
     public static final ClusterView EMPTY =
             new ClusterView(
@@ -82,6 +55,8 @@ public record ClusterView(
                     ClusterStatus.NONE,
                     TimelineHistory.UNKNOWN,
                     Optional.empty(),
+                    RestoreState.NONE,
+                    ProcedureState.NONE,
                     0);
 
     /**

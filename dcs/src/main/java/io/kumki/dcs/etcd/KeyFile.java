@@ -160,12 +160,15 @@ record KeyFile(Path file) {
     }
 
     private void save(Keys keys) throws IOException {
+        // with one name for all drafts, a killed writer leaves nothing behind for long
+        Path draft = Path.of(file + ".new");
+        Files.deleteIfExists(draft);
+        open(draft).close();
+        byte[] content = keys.below("").toByteArray();
         // kumkictl may run as root, and the agent must still read the file
         Object owner = Files.getAttribute(file.resolveSibling("."), "unix:uid");
         AtomicFiles.replace(
-                file,
-                keys.below("").toByteArray(),
-                draft -> Files.setAttribute(draft, "unix:uid", owner));
+                file, draft, content, _ -> Files.setAttribute(draft, "unix:uid", owner));
     }
 
     private static FileChannel open(Path path) throws IOException {

@@ -416,6 +416,7 @@ class WireJsonTest {
                 .contains(ReportPhrases.GROUP_NOT_READY, ReportPhrases.NEXT_PASSWORD_DIFFERS);
         assertThat("new clients can't log in through the pooler: no answer")
                 .startsWith(ReportPhrases.POOLED_LOGIN_FAILS);
+        assertThat("group 2: it has no leader").startsWith(ReportPhrases.about(2));
         assertThat("skipped: the archive has a history file of this number")
                 .startsWith(TimelineHistory.SKIPPED);
     }

@@ -8,6 +8,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.Roster;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
@@ -232,6 +234,8 @@ class RehearsalTest {
                             keys.status(),
                             keys.history(),
                             keys.failsafe(),
+                            RestoreState.NONE,
+                            ProcedureState.NONE,
                             keys.revision());
             return new Rehearsal(
                     view, standbys.stream().map(standby -> standby.report(view)).toList());

@@ -9,6 +9,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.MemoryUpdate;
 import io.kumki.ha.Situations;
@@ -56,6 +58,8 @@ class EtcdRollbackTest {
                 none.status(),
                 none.history(),
                 none.failsafe(),
+                RestoreState.NONE,
+                ProcedureState.NONE,
                 revision);
     }
 

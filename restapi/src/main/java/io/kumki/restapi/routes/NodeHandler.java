@@ -3,6 +3,7 @@ package io.kumki.restapi.routes;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
@@ -45,7 +46,7 @@ final class NodeHandler {
                             case ReinitializeResult.IsLeader _ ->
                                     Answer.text(503, "I am the leader, can not reinitialize");
                             case ReinitializeResult.Busy(String what) ->
-                                    Answer.text(503, what + " already in progress");
+                                    Answer.text(503, what + ReportPhrases.BUSY);
                         });
     }
 

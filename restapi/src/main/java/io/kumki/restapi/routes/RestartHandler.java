@@ -2,6 +2,7 @@ package io.kumki.restapi.routes;
 
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.restapi.NodeControl;
@@ -85,7 +86,7 @@ final class RestartHandler {
                             Duration.ofNanos(view.nowNanos() - beganNanos));
             case RestartResult.ConditionsNotMet _ ->
                     Answer.text(503, "restart conditions are not satisfied");
-            case RestartResult.Busy(String what) -> Answer.text(503, what + " already in progress");
+            case RestartResult.Busy(String what) -> Answer.text(503, what + ReportPhrases.BUSY);
             case RestartResult.StillStarting _ -> Answer.text(503, "postgres is still starting");
             case RestartResult.Failed(String reason) -> {
                 LOG.atWarn().addKeyValue("reason", reason).log("restart failed");

@@ -3,6 +3,7 @@ package io.kumki.agent.features.citus;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.ReportPhrases;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -152,9 +153,8 @@ final class GroupInspection implements AutoCloseable {
                     .forEach((group, error) ->
                             symptoms.add(
                                     new Symptom(
-                                            "group "
-                                                    + group
-                                                    + ": the coordinator's queries don't reach it. Check its primary and pg_hba.conf, and the coordinator's pg_dist_authinfo and citus.node_conninfo",
+                                            ReportPhrases.about(group)
+                                                    + "the coordinator's queries don't reach it. Check its primary and pg_hba.conf, and the coordinator's pg_dist_authinfo and citus.node_conninfo",
                                             error,
                                             UNREACHED)));
         } catch (SQLException e) {
@@ -179,13 +179,14 @@ final class GroupInspection implements AutoCloseable {
     private void unchecked(int group, SQLException e) {
         symptoms.add(
                 new Symptom(
-                        "group " + group + ": its transactions and shard moves can't be checked",
+                        ReportPhrases.about(group)
+                                + "its transactions and shard moves can't be checked",
                         CitusDatabase.oneLine(e),
                         BEHIND));
     }
 
     private void add(int group, String text, Duration patience) {
-        symptoms.add(new Symptom("group " + group + ": " + text, "", patience));
+        symptoms.add(new Symptom(ReportPhrases.about(group) + text, "", patience));
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.kumki.agent.features.citus;
 
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.ReportPhrases;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -260,7 +261,7 @@ final class Reconciliation {
                 admission
                         .refusesSuccessor(row, row.address(), report)
                         .or(() -> admission.unusable(row.address(), report))
-                        .ifPresent(why -> found.add("group " + row.group() + ": " + why));
+                        .ifPresent(why -> found.add(ReportPhrases.about(row.group()) + why));
             }
         }
         if (found.isEmpty() && unsettledGroup().isEmpty() && !eventWaits.getAsBoolean()) {
@@ -306,6 +307,6 @@ final class Reconciliation {
     }
 
     private void problem(GroupLayout layout, String text) {
-        problems.add("group " + layout.group() + ": " + text);
+        problems.add(ReportPhrases.about(layout.group()) + text);
     }
 }

@@ -4,6 +4,7 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.restapi.CitusStatus;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -185,9 +186,8 @@ final class RecoveredGroups {
     }
 
     private static String problem(int group, RecoveryNote note) {
-        return "group "
-                + group
-                + ": it was recovered from its backups, and lacks the commits after "
+        return ReportPhrases.about(group)
+                + "it was recovered from its backups, and lacks the commits after "
                 + note.point()
                         .map(point -> "the restore point " + point)
                         .or(note::lastCommit)

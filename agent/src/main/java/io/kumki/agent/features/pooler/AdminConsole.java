@@ -108,7 +108,7 @@ final class AdminConsole implements AutoCloseable {
                 continue;
             }
             boolean forLogins = LoginRole.NAME.equals(pool.get("user"));
-            // the only active client of that pool is the LoginCheck
+            // the only active client of that pool is the PoolerLoginCheck
             long itsClients = sum(pool, "cl_waiting") + (forLogins ? 0 : sum(pool, "cl_active"));
             long itsServers = servers(pool);
             pools += itsClients + itsServers > 0 && !forLogins ? 1 : 0;

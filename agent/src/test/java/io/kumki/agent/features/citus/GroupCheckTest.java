@@ -8,6 +8,8 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ProcedureState;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.util.Map;
@@ -29,6 +31,8 @@ class GroupCheckTest {
                     ClusterStatus.NONE,
                     TimelineHistory.UNKNOWN,
                     Optional.empty(),
+                    RestoreState.NONE,
+                    ProcedureState.NONE,
                     1);
     private static final FixedGroups GROUP_ONE =
             new FixedGroups(new TreeMap<>(Map.of(1, STOPPED)), ClusterView.EMPTY);

@@ -3,7 +3,7 @@ package io.kumki.agent.features.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.ServerFixture;
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.health.SelfTest;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ class TenantsIT {
             assertThat(failures(survey.run(pg.config))).isEmpty();
 
             pg.sql("UPDATE pg_database SET datcollate = 'missing' WHERE datname = 'tenant_2'");
-            Await.until(
+            Poll.until(
                     "a missing locale",
                     () ->
                             survey.run(pg.config).stream()
@@ -57,7 +57,7 @@ class TenantsIT {
             Path rules = pg.dataDir().resolve("pg_hba.conf");
             Files.writeString(rules, "host tenant_1 all all reject\n" + Files.readString(rules));
             pg.sql("SELECT pg_reload_conf()");
-            Await.until(
+            Poll.until(
                     "a refused database",
                     () -> failures(survey.run(pg.config)).toString(),
                     text -> text.contains("tenant_1 (") && text.contains("pg_hba.conf"));

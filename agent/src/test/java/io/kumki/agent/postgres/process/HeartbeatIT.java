@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.files.ProcessIdentity;
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import java.nio.file.Path;
@@ -32,17 +32,17 @@ class HeartbeatIT {
                                     ServerFixture.LIMIT);
                     Statement statement = vacuum.createStatement()) {
                 statement.execute("BEGIN; LOCK pg_database");
-                Await.until(
+                Poll.until(
                         "a login past its limit",
                         () -> failure(heartbeat, server),
                         text -> text.contains("timed out"));
                 assertThat(heartbeat.onlyAwaitsLogin(server)).isTrue();
             }
-            Await.until("a login", () -> failure(heartbeat, server), String::isEmpty);
+            Poll.until("a login", () -> failure(heartbeat, server), String::isEmpty);
             heartbeat.close();
 
             pg.sql("ALTER SYSTEM SET pre_auth_delay = 4", "SELECT pg_reload_conf()");
-            Await.until(
+            Poll.until(
                     "a hung login",
                     () -> {
                         heartbeat.close();

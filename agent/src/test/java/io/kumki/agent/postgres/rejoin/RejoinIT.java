@@ -35,7 +35,7 @@ class RejoinIT {
 
     private static void awaitSame(TestServer primary, TestServer standby) throws Exception {
         String at = primary.ask("SELECT pg_current_wal_flush_lsn()");
-        Await.until(
+        Poll.until(
                 "standby replayed up to " + at,
                 () ->
                         standby.ask(
@@ -68,9 +68,9 @@ class RejoinIT {
             assertThat(rewound).isInstanceOf(OperationResult.Done.class);
             assertThat(UnfinishedMarker.read(a.dataDir)).isEmpty();
             a.follow(b).start();
-            assertThat(Await.until("rows", () -> a.ask("SELECT n FROM public.t"), "2"::equals))
+            assertThat(Poll.until("rows", () -> a.ask("SELECT n FROM public.t"), "2"::equals))
                     .isEqualTo("2");
-            Await.until(
+            Poll.until(
                     "streaming",
                     () -> a.ask("SELECT status FROM pg_stat_wal_receiver"),
                     "streaming"::equals);
@@ -86,7 +86,7 @@ class RejoinIT {
                 TestServer b = TestServer.at(base, "b")) {
             cloned(b, a);
             b.follow(a).start();
-            Await.until(
+            Poll.until(
                     "streaming",
                     () -> b.ask("SELECT status FROM pg_stat_wal_receiver"),
                     "streaming"::equals);
@@ -96,7 +96,7 @@ class RejoinIT {
 
             assertThat(a.check().assess(b.asUpstream())).isInstanceOf(Divergence.None.class);
             a.follow(b).start();
-            Await.until(
+            Poll.until(
                     "rows of the new timeline",
                     () -> a.ask("SELECT count(*) FROM pg_class WHERE relname = 'later'"),
                     "1"::equals);
@@ -313,7 +313,7 @@ class RejoinIT {
                             clone.complete(
                                     b.cloning()
                                             .run(Optional.of(a.asUpstream()), true, cancellation)));
-            Await.until(
+            Poll.until(
                     "the copy has begun",
                     () ->
                             Files.exists(b.dataDir.resolve(".kumki-clone/PG_VERSION"))
@@ -343,7 +343,7 @@ class RejoinIT {
             ProcessHandle postmaster = a.process();
             var children = postmaster.children().toList();
             postmaster.destroyForcibly();
-            Await.until(
+            Poll.until(
                     "the crashed server's processes are gone",
                     () ->
                             children.stream().noneMatch(ProcessHandle::isAlive)

@@ -2,7 +2,7 @@ package io.kumki.agent.postgres.sql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.HbaLine;
@@ -97,7 +97,7 @@ class HbaRulesIT {
         String query = "SELECT pg_conf_load_time()::text";
         Optional<String> before = Sql.value(superuser, query);
         Sql.execute(superuser, "SELECT pg_reload_conf()");
-        Await.until("the reload", () -> Sql.value(superuser, query), now -> !now.equals(before));
+        Poll.until("the reload", () -> Sql.value(superuser, query), now -> !now.equals(before));
     }
 
     private static boolean logsIn(String role) {

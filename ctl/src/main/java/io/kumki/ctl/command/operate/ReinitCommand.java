@@ -13,6 +13,7 @@ import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.health.Report;
 import java.time.Duration;
@@ -34,8 +35,6 @@ public final class ReinitCommand extends ClusterCommand {
     private static final Logger LOG = LoggerFactory.getLogger(ReinitCommand.class);
 
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
-
-    private static final String OTHER_OPERATION = " already in progress";
 
     @Parameters(
             arity = "0..*",
@@ -121,7 +120,7 @@ public final class ReinitCommand extends ClusterCommand {
     private boolean reinitialize(Member member) throws ApiUnreachableException {
         ApiAnswer answer = request(member, force);
         if (!accepted(answer)
-                && answer.body().endsWith(OTHER_OPERATION)
+                && answer.body().endsWith(ReportPhrases.BUSY)
                 && !force
                 && console().confirm("Do you want to cancel it and reinitialize anyway?")) {
             answer = request(member, true);

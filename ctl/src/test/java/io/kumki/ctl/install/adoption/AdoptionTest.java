@@ -233,7 +233,7 @@ class AdoptionTest {
         assertThat(shared.texts("pg_hba"))
                 .containsSubsequence(
                         "hostssl replication replicator 10.0.0.0/24 scram-sha-256",
-                        "host \"a #b\",  c app 10.0.9.0/24 ldap ldapprefix=\"cn= \"")
+                        "host \"a #b\",c app 10.0.9.0/24 ldap ldapprefix=\"cn= \"")
                 .doesNotContain("host all all all reject")
                 .endsWith(ClusterAccessRules.of(bundle).toArray(String[]::new));
         assertThat(bootstrap.section("dcs").get("ignore_slots"))

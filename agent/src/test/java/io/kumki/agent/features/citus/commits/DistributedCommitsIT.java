@@ -13,7 +13,7 @@ import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.process.StopPermit;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.StandbyTarget;
@@ -308,7 +308,7 @@ class DistributedCommitsIT {
     }
 
     private static void until(ServerFixture server, String sql, String value) throws Exception {
-        Await.until(sql, () -> server.query(sql), value::equals);
+        Poll.until(sql, () -> server.query(sql), value::equals);
     }
 
     private interface Work {

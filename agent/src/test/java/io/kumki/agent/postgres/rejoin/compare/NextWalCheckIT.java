@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.Divergence;
@@ -56,7 +56,7 @@ class NextWalCheckIT {
     private static void restoreBy(TestServer standby, String command) throws Exception {
         standby.sql("ALTER SYSTEM SET restore_command = '" + command.replace("'", "''") + "'");
         standby.sql("SELECT pg_reload_conf()");
-        Await.until(
+        Poll.until(
                 "the new restore_command",
                 () -> standby.ask("SELECT current_setting('restore_command')"),
                 command::equals);
@@ -73,19 +73,19 @@ class NextWalCheckIT {
                 TestServer b = TestServer.at(base, "b")) {
             b.cloning().run(Optional.of(a.asUpstream()), false, new Cancellation());
             b.follow(a).start();
-            Await.until(
+            Poll.until(
                     "streaming",
                     () -> b.ask("SELECT status FROM pg_stat_wal_receiver"),
                     "streaming"::equals);
             b.append("recovery_min_apply_delay = '1h'\n");
             b.sql("SELECT pg_reload_conf()");
-            Await.until(
+            Poll.until(
                     "the delay",
                     () -> b.ask("SELECT current_setting('recovery_min_apply_delay')"),
                     "1h"::equals);
             fillSegments(a, 4);
             String at = a.ask("SELECT pg_current_wal_flush_lsn()");
-            Await.until(
+            Poll.until(
                     "all is received",
                     () -> b.ask("SELECT pg_last_wal_receive_lsn() >= '" + at + "'"),
                     "t"::equals);
@@ -110,7 +110,7 @@ class NextWalCheckIT {
 
             b.append("recovery_min_apply_delay = 0\n");
             b.sql("SELECT pg_reload_conf()");
-            Await.until(
+            Poll.until(
                     "all is replayed",
                     () -> b.ask("SELECT pg_last_wal_replay_lsn() >= '" + at + "'"),
                     "t"::equals);
@@ -161,7 +161,7 @@ class NextWalCheckIT {
             b.follow(a).start();
             a.sql("CREATE TABLE public.begun (n int)");
             String at = a.ask("SELECT pg_current_wal_flush_lsn()");
-            Await.until(
+            Poll.until(
                     "all is replayed",
                     () -> b.ask("SELECT pg_last_wal_replay_lsn() >= '" + at + "'"),
                     "t"::equals);
@@ -178,7 +178,7 @@ class NextWalCheckIT {
             String current = a.ask("SELECT pg_walfile_name(pg_current_wal_flush_lsn())");
             moveOlder(segments(a), current, Files.createDirectory(base.resolve("removed")));
 
-            Await.until(
+            Poll.until(
                     "the gap is found",
                     () -> b.check().assess(a.asUpstream()),
                     Divergence.Stranded.class::isInstance);
@@ -201,7 +201,7 @@ class NextWalCheckIT {
         a.sql("SELECT pg_reload_conf()");
         a.sql("CREATE TABLE public.archived (n int)");
         a.sql("SELECT pg_switch_wal()");
-        Await.until(
+        Poll.until(
                 "the leader archives",
                 () -> a.ask("SELECT last_archived_wal IS NOT NULL FROM pg_stat_archiver"),
                 "t"::equals);

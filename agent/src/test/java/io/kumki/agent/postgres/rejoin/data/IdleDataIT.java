@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -113,7 +113,7 @@ class IdleDataIT {
     private CompletableFuture<OperationResult> begin(Supplier<OperationResult> discarding)
             throws Exception {
         CompletableFuture<OperationResult> work = CompletableFuture.supplyAsync(discarding);
-        Await.until(
+        Poll.until(
                 "the program's end",
                 () -> Files.exists(base.resolve("waits")) || work.isDone(),
                 ended -> ended);

@@ -1,6 +1,6 @@
 package io.kumki.agent.postgres.rejoin.data;
 
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -19,7 +19,7 @@ final class LateCopy {
         Files.createDirectories(copy.resolve("global"));
         Files.write(copy.resolve("global/pg_control"), new byte[8192]);
         FileTime made = Files.getLastModifiedTime(Files.createFile(copy.resolve(FILE)));
-        Await.until(
+        Poll.until(
                 "the file system's clock advances",
                 () -> Files.getLastModifiedTime(Files.createTempFile(base, "clock", "")),
                 now -> now.compareTo(made) > 0);

@@ -8,7 +8,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.rejoin.Await;
+import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
@@ -58,7 +58,7 @@ class RewindIT {
             b.follow(a).start();
             a.sql("CREATE TABLE public.many AS SELECT generate_series(1, 40000) AS n");
             String at = a.ask("SELECT pg_current_wal_flush_lsn()");
-            Await.until(
+            Poll.until(
                     "b has everything",
                     () -> b.ask("SELECT coalesce(pg_last_wal_replay_lsn() >= '" + at + "', false)"),
                     "t"::equals);
@@ -118,7 +118,7 @@ class RewindIT {
                     .isEqualTo("t");
             a.append("restore_command = ''\n");
             a.follow(b).start();
-            Await.until("rows", () -> a.ask("SELECT n FROM public.t"), "2"::equals);
+            Poll.until("rows", () -> a.ask("SELECT n FROM public.t"), "2"::equals);
             assertThat(a.check().assess(b.asUpstream()))
                     .as("asked with the least rights")
                     .isInstanceOf(Divergence.None.class);
@@ -137,13 +137,13 @@ class RewindIT {
                 standby.follow(a).start();
             }
             a.sql("INSERT INTO public.t VALUES (1)");
-            Await.until("b has it", () -> b.ask("SELECT count(*) FROM public.t"), "1"::equals);
+            Poll.until("b has it", () -> b.ask("SELECT count(*) FROM public.t"), "1"::equals);
             b.stop("fast");
             a.sql("INSERT INTO public.t VALUES (2)");
-            Await.until("c has more", () -> c.ask("SELECT count(*) FROM public.t"), "2"::equals);
+            Poll.until("c has more", () -> c.ask("SELECT count(*) FROM public.t"), "2"::equals);
             a.sql("CHECKPOINT");
             String at = a.ask("SELECT pg_current_wal_flush_lsn()");
-            Await.until(
+            Poll.until(
                     "c could begin there",
                     () -> c.ask("SELECT pg_last_wal_replay_lsn() >= '" + at + "'"),
                     "t"::equals);
@@ -180,7 +180,7 @@ class RewindIT {
                     .as("it can only start as a standby")
                     .exists();
             c.follow(b).start();
-            Await.until(
+            Poll.until(
                     "rows",
                     () -> c.ask("SELECT string_agg(n::text, ' ' ORDER BY n) FROM public.t"),
                     "1 3"::equals);
@@ -279,7 +279,7 @@ class RewindIT {
         ProcessHandle postmaster = server.process();
         List<ProcessHandle> children = postmaster.children().toList();
         postmaster.destroyForcibly();
-        Await.until(
+        Poll.until(
                 "the crashed server's processes are gone",
                 () -> !postmaster.isAlive() && children.stream().noneMatch(ProcessHandle::isAlive),
                 Boolean::booleanValue);

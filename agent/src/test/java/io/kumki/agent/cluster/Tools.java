@@ -11,9 +11,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /** Runs a command line tool to its end. */
-final class Programs {
+final class Tools {
 
-    private Programs() {}
+    private Tools() {}
 
     /**
      * @param output standard output and standard error together

@@ -7,11 +7,11 @@ import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 
 /** Waits until something has come true; says what was seen instead. */
-public final class Await {
+public final class Poll {
 
     private static final Duration LIMIT = Duration.ofSeconds(40);
 
-    private Await() {}
+    private Poll() {}
 
     public static <T> T until(String what, Callable<T> look, Predicate<T> wanted) throws Exception {
         Duration limit = TimeLimit.scaled(LIMIT);
