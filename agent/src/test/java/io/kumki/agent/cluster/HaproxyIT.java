@@ -3,11 +3,9 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kumki.dcs.FreePort;
+import io.kumki.common.sql.Sql;
 import io.kumki.dcs.TimeLimit;
-import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.ResultSet;
@@ -24,31 +22,24 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
-/**
- * Debian's HAProxy with the usual checks sends writes to the leader, whoever that is, and reads to
- * the replicas.
- */
+/** The generated {@code haproxy.cfg} sends writes to the leader, and reads to the standbys. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HaproxyIT {
 
-    private static final Path HAPROXY = Path.of("/usr/sbin/haproxy");
-
-    private final int writePort = FreePort.next();
-    private final int readPort = FreePort.next();
     private TestCluster cluster;
-    private Process haproxy;
+    private TestHaproxy haproxy;
 
     @BeforeAll
     void start() throws Exception {
-        assumeTrue(Files.isExecutable(HAPROXY), "package haproxy isn't installed");
+        assumeTrue(Files.isExecutable(TestHaproxy.PROGRAM), "package haproxy isn't installed");
         cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(20));
-        haproxy = proxy();
+        haproxy = new TestHaproxy(cluster, List.of());
     }
 
     @AfterAll
     void end() throws Exception {
         if (haproxy != null) {
-            haproxy.destroyForcibly().waitFor();
+            haproxy.close();
         }
         if (cluster != null) {
             cluster.close();
@@ -59,7 +50,7 @@ class HaproxyIT {
     void healthy() {
         cluster.nodes.stream().filter(node -> !node.agentLives()).forEach(TestNode::start);
         cluster.awaitHealthy();
-        awaitWritesGoTo(cluster, writePort);
+        awaitWritesGoTo(cluster, haproxy.writePort);
     }
 
     @Test
@@ -75,12 +66,48 @@ class HaproxyIT {
                                 .orElseThrow()
                                 .statusCode())
                 .isEqualTo(200);
-        awaitWritesGoTo(cluster, writePort);
+        awaitWritesGoTo(cluster, haproxy.writePort);
         cluster.awaitHealthy();
         TestNode second = cluster.leader();
         cluster.killAndExpire(second);
         cluster.awaitLeaderOtherThan(second, Duration.ofSeconds(40));
-        awaitWritesGoTo(cluster, writePort);
+        awaitWritesGoTo(cluster, haproxy.writePort);
+    }
+
+    @Test
+    void sessionsOutlastTheLeadersAgentOnlyInMaintenanceMode() throws Exception {
+        TestNode leader = cluster.leader();
+        InProcessCtl ctl = new InProcessCtl(leader);
+        ctl.exits(0, "pause --wait");
+        awaitTurns(leader);
+        try (Connection session = connect(haproxy.writePort)) {
+            assertThat(leader.stop()).isZero();
+            awaitTurns(cluster.others(leader).getFirst());
+            assertThat(writes(haproxy.writePort)).isTrue();
+            leader.start();
+            cluster.awaitHealthy();
+            ctl.exits(0, "resume --wait");
+            awaitTurns(leader);
+            assertThat(Sql.value(session, "SELECT 1")).contains("1");
+
+            TestNode.signal("KILL", leader.agentPid());
+            Await.until(
+                    "the end of the session",
+                    TestCluster.HEALTHY,
+                    () -> !session.isValid(0),
+                    cluster::describe);
+            assertThat(leader.query("SELECT pg_is_in_recovery()")).isEqualTo("f");
+        }
+    }
+
+    /** HAProxy checks each agent more than once in that time. */
+    private void awaitTurns(TestNode node) {
+        long before = node.turns();
+        Await.until(
+                "three turns",
+                TestCluster.HEALTHY,
+                () -> node.turns() >= before + 3,
+                cluster::describe);
     }
 
     /** The recipe of docs/options/read-your-writes.md. */
@@ -94,8 +121,8 @@ class HaproxyIT {
                 "both replicas behind the read port",
                 Duration.ofSeconds(30),
                 () -> {
-                    int one = serverBehind(readPort);
-                    int other = serverBehind(readPort);
+                    int one = serverBehind(haproxy.readPort);
+                    int other = serverBehind(haproxy.readPort);
                     int leader = cluster.leader().pgPort;
                     return one != other && one != leader && other != leader;
                 },
@@ -104,7 +131,8 @@ class HaproxyIT {
         List<CompletableFuture<Void>> done = new ArrayList<>();
         try {
             for (int id = 1; id <= 4; id++) {
-                RowReadBack client = new RowReadBack(cluster, id, writePort, readPort);
+                RowReadBack client =
+                        new RowReadBack(cluster, id, haproxy.writePort, haproxy.readPort);
                 clients.add(client);
                 done.add(client.start(500));
             }
@@ -154,53 +182,6 @@ class HaproxyIT {
                 Statement statement = connection.createStatement()) {
             statement.execute("CREATE TABLE IF NOT EXISTS through_proxy (id int)");
             return statement.executeUpdate("INSERT INTO through_proxy VALUES (1)") == 1;
-        }
-    }
-
-    private Process proxy() throws IOException {
-        StringBuilder config =
-                new StringBuilder(
-                        """
-                        global
-                          maxconn 100
-                        defaults
-                          mode tcp
-                          timeout connect 2s
-                          timeout client 30s
-                          timeout server 30s
-                          timeout check 2s
-                        listen write
-                          bind 127.0.0.1:%d
-                          option httpchk OPTIONS /primary
-                          http-check expect status 200
-                          default-server inter 500ms fall 2 rise 1 on-marked-down shutdown-sessions
-                        """
-                                .formatted(writePort));
-        servers(config);
-        config.append(
-                """
-                listen read
-                  bind 127.0.0.1:%d
-                  balance roundrobin
-                  option httpchk OPTIONS /replica
-                  http-check expect status 200
-                  default-server inter 500ms fall 2 rise 1 on-marked-down shutdown-sessions
-                """
-                        .formatted(readPort));
-        servers(config);
-        Path file = cluster.home().resolve("haproxy.cfg");
-        Files.writeString(file, config);
-        return new ProcessBuilder(List.of(HAPROXY.toString(), "-db", "-f", file.toString()))
-                .redirectErrorStream(true)
-                .redirectOutput(cluster.home().resolve("haproxy.log").toFile())
-                .start();
-    }
-
-    private void servers(StringBuilder config) {
-        for (TestNode node : cluster.nodes) {
-            config.append(
-                    "  server %s 127.0.0.1:%d maxconn 100 check port %d%n"
-                            .formatted(node.name, node.pgPort, node.restPort));
         }
     }
 }

@@ -26,18 +26,24 @@ final class RealClients implements AutoCloseable {
     private final TestPoolers poolers;
     private final List<PooledWriter> writers = new ArrayList<>();
     private Process consumer;
+    private TestHaproxy haproxy;
 
     RealClients(TestCluster cluster, TestPoolers poolers) {
         this.cluster = cluster;
         this.poolers = poolers;
     }
 
-    /** Most writers begin at the same pooler, so that they share server connections. */
+    /**
+     * Most writers begin at the same pooler, so that they share server connections. Two know only
+     * HAProxy.
+     */
     void start() throws IOException {
         List<Integer> ports = cluster.nodes.stream().map(poolers::port).toList();
-        writers.add(PooledWriter.hikari(ports));
+        haproxy = new TestHaproxy(cluster, ports);
+        List<Integer> oneAddress = List.of(haproxy.pooledPort);
+        writers.add(PooledWriter.hikari(oneAddress));
         writers.add(PooledWriter.python("psycopg", "psycopg_a", ports));
-        writers.add(PooledWriter.python("psycopg", "psycopg_b", ports));
+        writers.add(PooledWriter.python("psycopg", "psycopg_b", oneAddress));
         writers.add(PooledWriter.python("asyncpg", "asyncpg", ports));
         writers.add(PooledWriter.node(ports.reversed()));
     }
@@ -202,5 +208,8 @@ final class RealClients implements AutoCloseable {
     public void close() {
         endConsumer();
         writers.forEach(PooledWriter::close);
+        if (haproxy != null) {
+            haproxy.close();
+        }
     }
 }

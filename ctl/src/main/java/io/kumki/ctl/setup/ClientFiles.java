@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,6 +39,8 @@ public final class ClientFiles {
 
     private static final String KEPT_LIMITS =
             "\n# Some of these strings end long work, because they keep their tcp_user_timeout or socketTimeout. Use the BATCH strings for that.";
+
+    private static final Pattern WRITE_ADDRESS = Pattern.compile("(?m)^\\s*bind\\s+(\\S*):5000\\b");
 
     private ClientFiles() {}
 
@@ -117,6 +120,7 @@ public final class ClientFiles {
                                 limits.matches(".*(tcp_user_timeout|socketTimeout)=[1-9].*"));
         return file.with("kept", limited ? KEPT_LIMITS : "")
                 .with("name", cluster.name())
+                .with("haproxy", installed.clients().haproxyHost())
                 .with("role", cluster.clients().role())
                 .with("database", cluster.clients().database())
                 .with(
@@ -150,27 +154,18 @@ public final class ClientFiles {
     /** Any machine's bundle gives the same files. */
     static void write(Path directory, Bundle bundle) throws IOException {
         Description cluster = bundle.cluster();
-        String servers =
-                cluster.layout().servingClients().stream()
-                        .map(machine ->
-                                "    server %s %s:%d\n"
-                                        .formatted(
-                                                machine.name(),
-                                                machine.address(),
-                                                Machine.POSTGRES_PORT))
-                        .collect(Collectors.joining());
-        for (String name : List.of("haproxy.cfg", "prometheus.yml")) {
-            String text =
-                    new Template(name)
-                            .with("name", cluster.name())
-                            .with("servers", servers)
-                            .with(
-                                    "targets",
-                                    Template.list(
-                                            hosts(cluster.layout().machines(), Machine.REST_PORT)))
-                            .text();
-            Disk.write(directory.resolve(name), text, Disk.Access.PUBLIC);
-        }
+        Path haproxy = directory.resolve("haproxy.cfg");
+        Disk.write(haproxy, haproxy(cluster, haproxy), Disk.Access.PUBLIC);
+        Disk.write(
+                directory.resolve("prometheus.yml"),
+                new Template("prometheus.yml")
+                        .with("name", cluster.name())
+                        .with(
+                                "targets",
+                                Template.list(
+                                        hosts(cluster.layout().machines(), Machine.REST_PORT)))
+                        .text(),
+                Disk.Access.PUBLIC);
         Disk.write(
                 directory.resolve("connections.env"),
                 connections(
@@ -180,5 +175,31 @@ public final class ClientFiles {
                         limitsIn(directory.resolve("connections.env"))),
                 Disk.Access.PRIVATE);
         Disk.write(directory.resolve("ca.crt"), bundle.node().authorities(), Disk.Access.PUBLIC);
+    }
+
+    /** An existing file keeps its address, because clients on other machines may use it. */
+    private static String haproxy(Description cluster, Path old) {
+        Matcher kept = WRITE_ADDRESS.matcher(Files.exists(old) ? Disk.read(old) : "");
+        return new Template("haproxy.cfg")
+                .with("name", cluster.name())
+                .with(
+                        "address",
+                        cluster.clients()
+                                .haproxy()
+                                .orElse(
+                                        kept.find()
+                                                ? kept.group(1)
+                                                : cluster.clients().haproxyHost()))
+                .with("poolers", servers(cluster, Machine.POOLER_PORT))
+                .with("servers", servers(cluster, Machine.POSTGRES_PORT))
+                .with("agents", servers(cluster, Machine.REST_PORT))
+                .text();
+    }
+
+    private static String servers(Description cluster, int port) {
+        return cluster.layout().servingClients().stream()
+                .map(machine ->
+                        "    server %s %s:%d\n".formatted(machine.name(), machine.address(), port))
+                .collect(Collectors.joining());
     }
 }

@@ -2,24 +2,35 @@ package io.kumki.ctl.setup;
 
 import io.kumki.ctl.console.CtlException;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The applications of a cluster.
  *
  * @param networks from where they may log in, besides the members' networks
  * @param names under which they reach the cluster, besides the machines' own
+ * @param haproxy the address that HAProxy listens on, if the operator has named one
  */
-public record Clients(List<String> networks, List<String> names, String database, String role) {
+public record Clients(
+        List<String> networks,
+        List<String> names,
+        String database,
+        String role,
+        Optional<String> haproxy) {
 
     /** The roles that only members may use. */
     public static final List<String> CLUSTER_ROLES =
             List.of("postgres", "replicator", "rewinder", "kumki_pooler");
+
+    private static final String EVERY_ADDRESS = "0.0.0.0";
 
     public Clients {
         networks = List.copyOf(networks);
         names = List.copyOf(names);
         networks.forEach(network -> Syntax.NETWORK.check("the clients' network", network));
         names.forEach(name -> Syntax.HOST.check("the client name", name));
+        haproxy.filter(address -> !address.equals(EVERY_ADDRESS))
+                .ifPresent(address -> Syntax.ADDRESS.check("HAProxy's address", address));
         if (Syntax.NAME
                 .check("the database", database)
                 .matches("postgres|template[01]|pgbouncer")) {
@@ -33,5 +44,14 @@ public record Clients(List<String> networks, List<String> names, String database
             throw new CtlException(
                     "the role name " + role + " is reserved. Choose another with --role");
         }
+    }
+
+    public Clients(List<String> networks, List<String> names, String database, String role) {
+        this(networks, names, database, role, Optional.empty());
+    }
+
+    /** The address under which applications reach HAProxy. */
+    String haproxyHost() {
+        return haproxy.filter(address -> !address.equals(EVERY_ADDRESS)).orElse("127.0.0.1");
     }
 }

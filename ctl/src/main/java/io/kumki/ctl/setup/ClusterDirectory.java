@@ -189,7 +189,13 @@ public record ClusterDirectory(Path path) {
                 issue(
                         CA,
                         cluster.revision(),
-                        Stream.concat(hosts.stream(), cluster.clients().names().stream()).toList(),
+                        Stream.of(
+                                        hosts,
+                                        cluster.clients().names(),
+                                        List.of(cluster.clients().haproxyHost()))
+                                .flatMap(List::stream)
+                                .distinct()
+                                .toList(),
                         now);
         Credentials etcd =
                 cluster.layout().externalEtcd().isEmpty()

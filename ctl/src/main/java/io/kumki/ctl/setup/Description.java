@@ -65,7 +65,12 @@ public record Description(
         return new Description(
                 name,
                 layout,
-                new Clients(networks, clients.names(), clients.database(), clients.role()),
+                new Clients(
+                        networks,
+                        clients.names(),
+                        clients.database(),
+                        clients.role(),
+                        clients.haproxy()),
                 options,
                 revision);
     }

@@ -22,6 +22,7 @@ public final class DescriptionFile {
                     "external_etcd",
                     "clients",
                     "client_names",
+                    "haproxy_address",
                     "database",
                     "role",
                     "backups",
@@ -61,7 +62,8 @@ public final class DescriptionFile {
                         fields.texts("clients"),
                         fields.texts("client_names"),
                         fields.text("database"),
-                        fields.text("role")),
+                        fields.text("role"),
+                        Optional.of("haproxy_address").filter(fields::has).map(fields::text)),
                 new Description.Options(
                         fields.textOrFalse("backups"),
                         fields.flag("rest_certificates"),
@@ -116,6 +118,14 @@ public final class DescriptionFile {
                 .with("external_etcd", Template.list(layout.externalEtcd()))
                 .with("clients", Template.list(cluster.clients().networks()))
                 .with("client_names", Template.list(cluster.clients().names()))
+                .with(
+                        "haproxy_address",
+                        cluster.clients()
+                                .haproxy()
+                                .map(address ->
+                                        "\n# The address that HAProxy listens on:\nhaproxy_address: "
+                                                + address)
+                                .orElse(""))
                 .with("database", cluster.clients().database())
                 .with("role", cluster.clients().role())
                 .with("backups", cluster.options().backups().orElse("false"))

@@ -6,13 +6,13 @@ machines:
 {{machines}}
 retired: {{retired}}
 
-# You may edit the next four. Then run "kumkictl certificates renew", and install the new bundles.
+# You may edit the next keys. Then run "kumkictl certificates renew", and install the new bundles.
 # The networks from which the cluster's own roles log in:
 members_networks: {{members_networks}}
 # The networks from which only other roles log in:
 clients: {{clients}}
 # More names for the certificates, such as that of a load balancer:
-client_names: {{client_names}}
+client_names: {{client_names}}{{haproxy_address}}
 # The URLs of etcd, if the machines don't run it:
 external_etcd: {{external_etcd}}
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -45,6 +46,32 @@ class ClusterDirectoryTest {
         assertThat(passwords).doesNotHaveDuplicates().allMatch(text -> text.matches("\\w{32}"));
         assertThat(place.directory().resolve("cluster.yml")).content().doesNotContain(passwords);
         assertThat(place.bundle("pg-1").node().authorities()).doesNotContain("KEY");
+    }
+
+    @Test
+    void haproxyListensOnLoopbackUnlessItsFileOrTheOperatorSaysOtherwise() throws Exception {
+        place.init();
+        Path file = place.directory().resolve("clients/haproxy.cfg");
+        assertThat(file)
+                .content()
+                .contains("bind 127.0.0.1:5002", "server pg-3 10.0.0.3:6432")
+                .doesNotContain("bind :");
+
+        Files.writeString(file, "listen write\r\n    bind :5000\r\n");
+        place.run("certificates renew");
+        assertThat(file).content().contains("bind :5000", "bind :5001", "bind :5002");
+
+        Files.writeString(
+                place.directory().resolve("cluster.yml"),
+                "haproxy_address: 10.0.1.100\n",
+                StandardOpenOption.APPEND);
+        place.run("certificates renew");
+        assertThat(file).content().contains("bind 10.0.1.100:5002");
+        assertThat(file.resolveSibling("connections.env"))
+                .content()
+                .contains("@10.0.1.100:5002/shop");
+        assertThat(place.bundle("pg-2").node().own().getSubjectAlternativeNames())
+                .contains(List.of(7, "10.0.1.100"));
     }
 
     @Test

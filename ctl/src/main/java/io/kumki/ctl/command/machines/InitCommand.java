@@ -92,6 +92,13 @@ public final class InitCommand extends SetupCommand {
     private List<String> clientNames = new ArrayList<>();
 
     @Option(
+            names = "--haproxy-address",
+            paramLabel = "ADDRESS",
+            description =
+                    "where HAProxy listens, such as a virtual address or 0.0.0.0 (default: 127.0.0.1)")
+    private @Nullable String haproxy;
+
+    @Option(
             names = "--database",
             paramLabel = "NAME",
             description = "the application's database (default: the cluster's name)")
@@ -170,7 +177,8 @@ public final class InitCommand extends SetupCommand {
                                 clients,
                                 clientNames,
                                 Objects.requireNonNullElse(database, name),
-                                role),
+                                role,
+                                Optional.ofNullable(haproxy)),
                         new Description.Options(
                                 Optional.ofNullable(backups),
                                 restCertificates,
