@@ -3,7 +3,7 @@ package io.kumki.ctl.install;
 import io.kumki.common.tls.ServedChain;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.machine.MachineFiles;
-import io.kumki.ctl.install.system.Ports;
+import io.kumki.ctl.install.system.EtcdServers;
 import io.kumki.ctl.install.system.ServiceWatch;
 import io.kumki.ctl.install.system.SystemdUnit;
 import io.kumki.ctl.install.update.MemberUpdate;
@@ -117,7 +117,7 @@ public final class Arrival {
     /** A service that is starting isn't a failure: after expiry, it needs a second machine. */
     static String renewalResult(Optional<String> obstacle, boolean tooEarly) {
         if (obstacle.isEmpty()) {
-            return "The agent uses them.";
+            return "The agent uses this bundle's certificates.";
         }
         if (!tooEarly) {
             throw new CtlException(
@@ -201,7 +201,7 @@ public final class Arrival {
     }
 
     private List<String> missingMachines() {
-        return Ports.missingForQuorum(bundle.cluster().layout(), bundle.machine()::equals);
+        return new EtcdServers(bundle, MachineFiles.TLS).missingForQuorum(bundle.machine()::equals);
     }
 
     static String waitingFor(List<String> missing) {
@@ -255,7 +255,8 @@ public final class Arrival {
                         + ClientFiles.url(
                                 bundle.cluster(),
                                 pooler ? Machine.POOLER_PORT : Machine.POSTGRES_PORT));
-        print("The password and ca.crt are in the directory clients, which kumkictl init wrote.");
+        print(
+                "The directory clients from kumkictl init has the password and ca.crt. Its haproxy.cfg gives every driver one address.");
     }
 
     private void print(String line) {

@@ -149,6 +149,9 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
             adopted.debian().sql(adopted.statements());
             DebianTakeover.note(adopted);
         }
+        if (plan.etcd().learns()) {
+            HERE.note(InstalledFiles.Pending.etcd_start);
+        }
         HERE.note(InstalledFiles.Pending.start);
         if (plan.awaited().isEmpty()) {
             HERE.note(InstalledFiles.Pending.arrival);

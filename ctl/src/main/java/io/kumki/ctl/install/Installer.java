@@ -35,7 +35,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
 
     private static final InstalledFiles HERE = InstalledFiles.HERE;
 
-    static final Path LOCK = Path.of("/run/kumki-install.lock");
+    public static final Path LOCK = Path.of("/run/kumki-install.lock");
 
     @Override
     public void writeBelow(Path root) throws IOException {
@@ -91,8 +91,6 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
 
     @Override
     public void install(Set<Consent> consents, Duration limit) throws IOException {
-        MachineChecks.requireAddress(bundle.machine());
-        MachineChecks.requireSystemd();
         Optional<String> awaited = Optional.empty();
         try (var _ = Disk.lock(LOCK)) {
             Optional<Description> before = check(HERE);
@@ -106,6 +104,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
                 new DebianTakeover(session, bundle).run();
                 HERE.done(InstalledFiles.Pending.takeover);
             }
+            new LocalEtcd(session, bundle, request).finishStart();
             HERE.finish(InstalledFiles.Pending.start, this::start);
         }
         if (awaited.isPresent()) {

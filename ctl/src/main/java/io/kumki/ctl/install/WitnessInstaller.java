@@ -72,8 +72,6 @@ record WitnessInstaller(Session session, WitnessBundle bundle, InstallRequest re
 
     @Override
     public void install(Set<Consent> consents, Duration limit) throws IOException {
-        MachineChecks.requireAddress(bundle.machine());
-        MachineChecks.requireSystemd();
         LocalEtcd etcd = etcd();
         try (var _ = Disk.lock(Installer.LOCK)) {
             Optional<Description> before = before();

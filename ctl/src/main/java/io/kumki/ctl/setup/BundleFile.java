@@ -44,7 +44,7 @@ public final class BundleFile {
 
     private BundleFile() {}
 
-    static byte[] toZip(MachineBundle bundle) throws IOException {
+    public static byte[] toZip(MachineBundle bundle) throws IOException {
         Map<String, String> entries = bundle.tlsFiles();
         entries.put(MACHINE, bundle.machine().name());
         entries.put(DescriptionFile.NAME, DescriptionFile.text(bundle.cluster()));

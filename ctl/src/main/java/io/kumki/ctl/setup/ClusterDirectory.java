@@ -179,6 +179,7 @@ public record ClusterDirectory(Path path) {
         for (MachineBundle bundle : all) {
             Disk.write(bundleFile(bundle.machine()), BundleFile.toZip(bundle), Disk.Access.PRIVATE);
         }
+        DeployScript.write(path, cluster);
         ClientFiles.write(path.resolve("clients"), bundles.getFirst());
         return bundles;
     }

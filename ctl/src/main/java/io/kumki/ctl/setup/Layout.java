@@ -300,7 +300,7 @@ public record Layout(
             throw new CtlException(
                     "etcd can't run without "
                             + old.name()
-                            + ", so no machine could join. See \"After the loss of all machines\" in docs/tasks/machines.md");
+                            + ", so no machine could join. See \"After the loss of two machines\" in docs/tasks/machines.md");
         }
     }
 
@@ -324,6 +324,17 @@ public record Layout(
 
     /** Both machines stay members. */
     public Layout movingEtcd(String from, String to) {
+        Layout moved = withMovedEtcd(from, to);
+        if (etcdMachines().size() < EtcdPlaces.SERVERS) {
+            throw new CtlException(
+                    "etcd can't run without %s, so its server can't move. First run: kumkictl machine add --witness NAME=ADDRESS"
+                            .formatted(from));
+        }
+        return moved;
+    }
+
+    /** Also for the only server, which a survivor may have replaced. */
+    public Layout withMovedEtcd(String from, String to) {
         Machine old = machine(from);
         Machine next = machine(to);
         if (isWitness(old)) {
@@ -337,17 +348,23 @@ public record Layout(
                     "can't move an etcd server from %s to %s. Name first a machine that runs one, and then one that doesn't. These run etcd: %s"
                             .formatted(from, to, etcdMachines()));
         }
-        if (etcdMachines().size() < EtcdPlaces.SERVERS) {
-            throw new CtlException(
-                    "etcd can't run without %s, so its server can't move. First run: kumkictl machine add --witness NAME=ADDRESS"
-                            .formatted(from));
-        }
+
         return withMembers(
                 withEtcdOn(
                         etcdMachines().stream()
                                 .map(server -> server.equals(old) ? next : server)
                                 .toList(),
                         machines));
+    }
+
+    /** What is left of etcd when one member continues alone. */
+    public Layout withEtcdOnlyOn(Machine survivor) {
+        return new Layout(
+                withEtcdOn(List.of(survivor), machines),
+                Optional.empty(),
+                retired,
+                networks,
+                externalEtcd);
     }
 
     /** The machines that aren't named keep their sites. */
@@ -383,7 +400,7 @@ public record Layout(
                         .toList(),
                 nextWitness,
                 Stream.concat(retired.stream(), leaving.stream()).toList(),
-                networks,
+                networksWith(joining),
                 externalEtcd);
     }
 }

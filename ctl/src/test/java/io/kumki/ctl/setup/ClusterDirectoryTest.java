@@ -75,6 +75,30 @@ class ClusterDirectoryTest {
     }
 
     @Test
+    void aMachineInANewNetworkIsInstalledAfterThoseThatMustAdmitIt() {
+        place.succeed(
+                "init shop pg-1=10.0.0.1 pg-2=10.0.0.2 --witness w=10.0.3.1 --adopt pg-1:17 --no-backups");
+        assertThat(place.run("machine add pg-3=10.9.0.4 --replaces pg-2").out())
+                .containsSubsequence("new network 10.9.0.0/24", "On the new machine");
+        assertThat(place.bundle("pg-1").cluster().layout().networks())
+                .containsExactly("10.0.0.0/24", "10.9.0.0/24");
+        assertThat(place.directory().resolve("deploy"))
+                .isExecutable()
+                .content()
+                .contains("machines='w pg-1 pg-3'", "address=10.9.0.4 packages='postgresql-17 ");
+    }
+
+    @Test
+    void aSurvivorsEtcdLetsTheOnlyServersMachineBeReplaced() throws Exception {
+        place.succeed("init shop pg-1=10.0.0.1 pg-2=10.0.0.2 --no-backups");
+        place.refuses("can't move", () -> place.run("machine move-etcd pg-1 pg-2"));
+        place.succeed("machine move-etcd pg-1 pg-2 --done");
+        place.succeed("machine add pg-3=10.0.0.3 --replaces pg-1");
+        assertThat(place.bundle("pg-3").cluster().layout().etcdUrls())
+                .containsExactly("https://10.0.0.2:2379");
+    }
+
+    @Test
     void eachMachineHasItsOwnKeysFromTwoAuthorities() throws Exception {
         place.init();
         Bundle bundle = place.bundle("pg-2");
@@ -124,7 +148,6 @@ class ClusterDirectoryTest {
                     """
                     init shop a=10.0.0.1 --no-backups | exists already
                     machine add pg-1=10.0.0.4 | of another machine
-                    machine add pg-4=10.9.0.4 | outside
                     machine add pg-4=10.0.0.4 --replaces pg-9 | no machine 'pg-9'
                     machine remove pg-2 | --replaces pg-2
                     certificates replace-ca --phase 2 | phase 1 comes first

@@ -208,12 +208,12 @@ public final class InitCommand extends SetupCommand {
                                     .formatted(group));
         }
         print(
-                "Copy each bundle to its machine, and run this there as root: kumkictl install NAME.kumki");
+                "Run that script. Or copy each bundle to its machine, and run this there as root: kumkictl install NAME.kumki");
         cluster.options()
                 .adoption()
                 .ifPresent(adoption ->
                         print(
-                                "Begin with kumkictl install --check on %1$s, then install the other machines, and %1$s last."
+                                "Without the script, begin with kumkictl install --check on %1$s, then install the other machines, and %1$s last."
                                         .formatted(adoption.machine())));
         print(
                 "Applications may log in from %s. %s has their password and connection strings."

@@ -1,10 +1,15 @@
 package io.kumki.ctl.command.machines;
 
+import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.Installation;
 import io.kumki.ctl.install.machine.Consent;
 import io.kumki.ctl.install.machine.InstallRequest;
+import io.kumki.ctl.install.machine.InstalledFiles;
+import io.kumki.ctl.install.machine.MachineChecks;
 import io.kumki.ctl.setup.BundleFile;
+import io.kumki.ctl.setup.MachineBundle;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -23,9 +28,15 @@ import picocli.CommandLine.Parameters;
 public final class InstallCommand extends SetupCommand {
 
     @Parameters(
+            arity = "0..1",
             paramLabel = "BUNDLE",
             description = "this machine's file from init, such as pg-1.kumki")
-    private Path file = Path.of("");
+    private @Nullable Path file;
+
+    @Option(
+            names = "--continue",
+            description = "without a bundle: do the steps that an earlier run has postponed")
+    private boolean continues;
 
     @Option(names = "--force", description = "don't ask for confirmation")
     private boolean force;
@@ -40,8 +51,7 @@ public final class InstallCommand extends SetupCommand {
 
     @Option(
             names = "--new-etcd",
-            description =
-                    "found a new etcd with a surviving member, after the loss of two machines")
+            description = "found a new etcd with the surviving members of a Citus cluster")
     private boolean newEtcd;
 
     @Option(
@@ -105,10 +115,29 @@ public final class InstallCommand extends SetupCommand {
         if (check && root != null) {
             throw wrongUsage("Give only one of --check and --root.");
         }
+        if (continues == (file != null)) {
+            throw wrongUsage("Give either a BUNDLE or --continue.");
+        }
+        if (file != null) {
+            install(BundleFile.read(file));
+            return;
+        }
+        MachineChecks.requireSystemd();
+        if (!InstalledFiles.HERE.hasPendingWork()) {
+            print("No step is left on this machine.");
+        } else if (Files.exists(InstalledFiles.BUNDLE)) {
+            install(BundleFile.read(InstalledFiles.BUNDLE));
+        } else {
+            throw new CtlException(
+                    "this machine has no copy of its bundle. Copy the newest one here, and run: kumkictl install NAME.kumki");
+        }
+    }
+
+    private void install(MachineBundle bundle) throws IOException {
         Installation installer =
                 Installation.of(
                         session(),
-                        BundleFile.read(file),
+                        bundle,
                         new InstallRequest(
                                 Optional.ofNullable(binDir),
                                 Optional.ofNullable(dataDir),
@@ -122,7 +151,13 @@ public final class InstallCommand extends SetupCommand {
         } else if (check) {
             installer.checkOnly();
         } else {
-            installer.install(consents(), limit);
+            MachineChecks.requireAddress(bundle.machine());
+            MachineChecks.requireSystemd();
+            try {
+                installer.install(consents(), limit);
+            } finally {
+                InstalledFiles.HERE.keepWhilePending(bundle);
+            }
         }
     }
 

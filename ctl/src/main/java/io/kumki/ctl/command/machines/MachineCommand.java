@@ -137,8 +137,14 @@ public final class MachineCommand extends CtlCommand {
                                 ? stop(old) + (added.etcd() ? " etcd" : "")
                                 : Relocation.stopEtcd(old));
             }
+            boolean newNetwork = !after.networks().equals(change.before().networks());
+            if (newNetwork) {
+                steps.add(
+                        "Install the present members' new bundles first. They admit the cluster's own roles from the new network %s."
+                                .formatted(after.networks().getLast()));
+            }
             steps.add("On the new machine, run: kumkictl install " + machine.name() + ".kumki");
-            if (added.etcd()) {
+            if (added.etcd() && !newNetwork) {
                 steps.add(Relocation.INSTALL_OTHERS);
             }
             if (!replacesMember && alone) {

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The subcommands of {@code machine} that keep all machines, and change what is where. */
@@ -52,8 +53,17 @@ final class PlacementCommands {
         @Parameters(index = "1", paramLabel = "TO", description = "a member without etcd")
         private String to = "";
 
+        @Option(
+                names = "--done",
+                description = "only record the move that kumkictl survive has made")
+        private boolean done;
+
         @Override
         protected void run() throws IOException {
+            if (done) {
+                relocate(layout -> layout.withMovedEtcd(from, to));
+                return;
+            }
             print(
                     MachineCommand.numbered(
                             relocate(layout -> layout.movingEtcd(from, to)).etcdSteps()));

@@ -4,6 +4,7 @@ import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.ClusterDirectory;
+import io.kumki.ctl.setup.DeployScript;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Layout;
@@ -49,6 +50,10 @@ abstract class SetupCommand extends CtlCommand {
         Layout layout = first.cluster().layout();
         for (Machine machine : layout.all()) {
             print("  " + directory.bundleFile(machine) + "  for " + purpose(machine, layout));
+        }
+        Path deploy = directory.path().resolve(DeployScript.NAME);
+        if (DeployScript.isGenerated(deploy)) {
+            print("  " + deploy + "  installs them all over SSH, in the right order");
         }
         if (ClusterDirectory.limitedByCa(first)) {
             console()

@@ -32,7 +32,7 @@ public record DebianTakeover(Session session, Bundle bundle) {
     private static final InstalledFiles HERE = InstalledFiles.HERE;
 
     /** Names the server as {@code VERSION/NAME}. */
-    private static final Path RECORD = Path.of("/etc/kumki/installed/adopted");
+    public static final Path RECORD = Path.of("/etc/kumki/installed/adopted");
 
     /** The settings that stay in {@code postgresql.auto.conf}, until that file has them. */
     private static final Path SECRETS = Path.of("/etc/kumki/installed/adopted_settings");

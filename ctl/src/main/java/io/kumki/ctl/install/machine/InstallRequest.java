@@ -34,6 +34,16 @@ public record InstallRequest(
         RECOVERY
     }
 
+    /** Without any option. */
+    public static final InstallRequest PLAIN =
+            new InstallRequest(
+                    Optional.empty(),
+                    Optional.empty(),
+                    Optional.empty(),
+                    Occasion.USUAL,
+                    Optional.empty(),
+                    Optional.empty());
+
     public InstallRequest {
         binDir.ifPresent(path -> Syntax.PATH.check("--bin-dir", path));
         dataDir.ifPresent(path -> Syntax.PATH.check("--data-dir", path));

@@ -4,6 +4,7 @@ import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.system.EtcdStart;
 import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.BundleFile;
 import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.DescriptionFile;
@@ -33,11 +34,17 @@ public record InstalledFiles(Path root) {
     private static final Path RECORD = Path.of("/etc/kumki/installed");
     private static final Path DESCRIPTION = RECORD.resolve(DescriptionFile.NAME);
     private static final Path MACHINE = RECORD.resolve("machine");
+
+    /** A copy of the bundle, for as long as work is pending. */
+    public static final Path BUNDLE = RECORD.resolve("bundle");
+
     private static final String CURRENT = "current";
     private static final String OWN_HEADER = "# Written by \"kumkictl install\"";
     private static final String DEBIAN_LINES = "|#.*|\\[global]|repo1-path=/var/lib/pgbackrest";
 
-    /** Work that the next run must do if this one is interrupted. */
+    /**
+     * Work that is interrupted or postponed. The agent reports it until a later run has done it.
+     */
     public enum Pending {
         takeover,
         start,
@@ -47,7 +54,10 @@ public record InstalledFiles(Path root) {
         etcd_start,
         etcd_sites,
         lost_etcd_sites,
-        cross_site
+        cross_site,
+        passwords,
+        recovery_rules,
+        strict_mode
     }
 
     public Path at(Path file) {
@@ -81,7 +91,11 @@ public record InstalledFiles(Path root) {
                         .equals(Optional.of(text(MACHINE).strip()));
     }
 
-    private Description recorded() {
+    public Machine recordedMachine() {
+        return recorded().layout().machine(Machine.parse(text(MACHINE).strip()).name());
+    }
+
+    public Description recorded() {
         return DescriptionFile.parse(Disk.read(at(DESCRIPTION)), at(DESCRIPTION).toString());
     }
 
@@ -280,6 +294,22 @@ public record InstalledFiles(Path root) {
         return Files.exists(at(marker(work)));
     }
 
+    /** Whether any work is left. */
+    public boolean hasPendingWork() throws IOException {
+        return Disk.entries(at(RECORD)).stream()
+                .anyMatch(file -> file.getFileName().toString().startsWith("pending_"));
+    }
+
+    /** Lets {@code install --continue} work after the operator has deleted the bundle. */
+    public void keepWhilePending(MachineBundle bundle) throws IOException {
+        if (!hasPendingWork()) {
+            Files.deleteIfExists(at(BUNDLE));
+        } else if (recorded().revision().equals(bundle.cluster().revision())
+                && recordedMachine().equals(bundle.machine())) {
+            Disk.write(at(BUNDLE), BundleFile.toZip(bundle), Disk.Access.PRIVATE);
+        }
+    }
+
     /** Does the work if it is pending, and returns whether it was. */
     public boolean finish(Pending work, Runnable action) throws IOException {
         boolean pending = isPending(work);
@@ -312,7 +342,7 @@ public record InstalledFiles(Path root) {
         write(file, text, access);
     }
 
-    private Path unusedName(Path wanted) {
+    public Path unusedName(Path wanted) {
         Path name = wanted;
         for (int number = 2; Files.exists(at(name)); number++) {
             name = Path.of(wanted + "." + number);

@@ -8,7 +8,6 @@ import io.kumki.ctl.install.system.DebianServices;
 import io.kumki.ctl.install.system.EtcdServers;
 import io.kumki.ctl.install.system.EtcdStart;
 import io.kumki.ctl.install.system.LocalProgram;
-import io.kumki.ctl.install.system.Ports;
 import io.kumki.ctl.install.system.Preparation;
 import io.kumki.ctl.install.system.SystemdUnit;
 import io.kumki.ctl.session.Session;
@@ -86,7 +85,7 @@ public record LocalEtcd(Session session, MachineBundle bundle, InstallRequest re
         try (CertificateTrial trial = new CertificateTrial(bundle)) {
             trial.refuseStrangers();
             if (origin == Origin.RUNNING_ETCD
-                    || Ports.missingForQuorum(layout, _ -> false).isEmpty()) {
+                    || trial.etcd().missingForQuorum(_ -> false).isEmpty()) {
                 return new Plan(trial.etcd().plan(), debian.preparations());
             }
         }

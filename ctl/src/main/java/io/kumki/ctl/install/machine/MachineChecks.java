@@ -40,7 +40,7 @@ public final class MachineChecks {
 
     public static void requireSystemd() {
         if (!"root".equals(System.getProperty("user.name"))) {
-            throw new CtlException("the installation needs root. Run it with sudo");
+            throw new CtlException("this command needs root. Run it with sudo");
         }
         if (!Files.isDirectory(Path.of("/run/systemd/system"))) {
             throw new CtlException(
@@ -88,7 +88,7 @@ public final class MachineChecks {
         refuse(missing);
     }
 
-    static void requireEtcdPrograms() {
+    public static void requireEtcdPrograms() {
         Map<String, Boolean> missing = new LinkedHashMap<>();
         missing.put("etcd-server", !SystemdUnit.etcd.exists());
         missing.put("etcd-client", LocalProgram.find("etcdctl").isEmpty());

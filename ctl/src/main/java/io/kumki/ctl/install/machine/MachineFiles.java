@@ -11,6 +11,7 @@ import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.MachineBundle;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
+import io.kumki.dcs.cluster.ClusterSetting;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -46,6 +47,9 @@ public record MachineFiles(
     public static final String RECOVERED = "-recovered";
 
     private static final int VERIFICATION_HOURS = 7 * 24;
+
+    /** How long a hung disk may stop commits. Fast failover has shorter limits of its own. */
+    private static final int STALL_SECONDS = 30;
 
     /**
      * The files of a machine without data. Its server is sized for the volume below {@code target}.
@@ -186,6 +190,9 @@ public record MachineFiles(
                 new TreeMap<>(Map.of("use_pg_rewind", true, "parameters", parameters));
         Map<String, Object> shared = new TreeMap<>(Map.of("postgresql", server));
         shared.putAll(SiteSettings.of(bundle.cluster().layout(), bundle.machine().group()));
+        if (!bundle.cluster().options().fastFailover() && !isFirstEdition(bundle)) {
+            shared.put(ClusterSetting.PRIMARY_STALL_TIMEOUT.key(), STALL_SECONDS);
+        }
         List<String> rules = new ArrayList<>();
         if (!isFirstEdition(bundle)) {
             parameters.putAll(ServerLog.PARAMETERS);

@@ -4,6 +4,7 @@ import io.kumki.ctl.install.system.LocalProgram;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Template;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -52,5 +53,12 @@ public final class ServerLog {
                 "0750",
                 DIRECTORY.toString());
         LocalProgram.require("systemctl", "enable", "--now", WATCH);
+    }
+
+    /** The log files stay. */
+    public static void stop() {
+        if (Files.exists(UNITS.resolve(WATCH))) {
+            LocalProgram.require("systemctl", "disable", "--now", WATCH);
+        }
     }
 }

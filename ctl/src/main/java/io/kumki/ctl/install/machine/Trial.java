@@ -4,7 +4,6 @@ import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.system.CertificateTrial;
 import io.kumki.ctl.install.system.EtcdStart;
-import io.kumki.ctl.install.system.Ports;
 import io.kumki.ctl.install.system.RoleLogin;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.session.ClusterAccess;
@@ -82,7 +81,7 @@ public final class Trial implements AutoCloseable {
     /** Empty if too few etcd servers run. */
     public Optional<Seen> join(MachineFiles files) throws IOException {
         certificates.refuseStrangers();
-        if (!Ports.missingForQuorum(bundle.cluster().layout(), _ -> false).isEmpty()) {
+        if (!certificates.etcd().missingForQuorum(_ -> false).isEmpty()) {
             return Optional.empty();
         }
         Path directory = certificates.directory();
@@ -131,7 +130,7 @@ public final class Trial implements AutoCloseable {
                 throw new CtlException(
                         "the REST API of "
                                 + leader.name()
-                                + " refuses this machine. Check its restapi.allowlist");
+                                + " refuses this machine. Install its new bundle, or check its restapi.allowlist");
             }
         } catch (ApiUnreachableException e) {
             throw new CtlException(e.getMessage() + ". Check the firewall, and try again", e);
@@ -165,7 +164,8 @@ public final class Trial implements AutoCloseable {
                                     + " as "
                                     + role
                                     + ": "
-                                    + Sql.message(e),
+                                    + Sql.message(e)
+                                    + ". If this machine is in a new network, first install the other members' new bundles",
                     e);
         }
     }

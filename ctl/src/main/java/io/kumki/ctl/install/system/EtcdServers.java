@@ -5,6 +5,7 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Credentials;
+import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.MachineBundle;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -25,6 +27,22 @@ public record EtcdServers(MachineBundle bundle, Path tls) {
 
     /** etcd refuses a change until its servers have been connected for a few seconds. */
     private static final Duration SETTLING = Duration.ofSeconds(30);
+
+    /**
+     * The machines that etcd waits for. It may have fewer servers than the bundle, as after {@code
+     * kumkictl survive}.
+     */
+    public List<String> missingForQuorum(Predicate<Machine> starting) {
+        Layout layout = bundle.cluster().layout();
+        List<String> missing = Ports.missingForQuorum(layout, starting);
+        return missing.isEmpty()
+                        || layout.etcdMachines().stream()
+                                .anyMatch(server ->
+                                        !missing.contains(server.name())
+                                                && isHealthy(server.etcdUrl()))
+                ? List.of()
+                : missing;
+    }
 
     public EtcdStart plan() {
         return EtcdStart.beside(
@@ -127,7 +145,7 @@ public record EtcdServers(MachineBundle bundle, Path tls) {
                 words);
     }
 
-    private LocalProgram etcdctl(String urls, String... words) {
+    public LocalProgram etcdctl(String urls, String... words) {
         Credentials.Names names = Credentials.Names.ETCD;
         return LocalProgram.run(
                 Map.of(),

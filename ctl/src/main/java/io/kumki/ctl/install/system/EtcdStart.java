@@ -54,7 +54,7 @@ public record EtcdStart(
     }
 
     /** A second server begins without a vote. Otherwise etcd would stop until it has started. */
-    boolean learns() {
+    public boolean learns() {
         return joins && servers.size() == 2;
     }
 

@@ -23,7 +23,7 @@ public enum SystemdUnit {
         return property("ActiveState").matches("active|reloading") && property("Job").isEmpty();
     }
 
-    boolean isStopped() {
+    public boolean isStopped() {
         return property("ActiveState").matches("inactive|failed") && property("Job").isEmpty();
     }
 
@@ -40,6 +40,11 @@ public enum SystemdUnit {
                 Stream.of(List.of("systemctl"), List.of(words), List.of(name()))
                         .flatMap(List::stream)
                         .toArray(String[]::new));
+    }
+
+    /** Signals the unit's processes. systemctl fails if none is left, which is no error here. */
+    public void signal(String signal) {
+        LocalProgram.run("systemctl", "kill", "--signal=" + signal, name());
     }
 
     private String property(String key) {

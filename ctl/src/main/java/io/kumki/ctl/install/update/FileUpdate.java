@@ -10,6 +10,7 @@ import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.MachineBundle;
 import io.kumki.ctl.setup.WitnessBundle;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -26,6 +27,8 @@ public record FileUpdate(InstalledFiles files) {
      */
     private record Passage(Path file, String setting, Function<Description, String> lines) {}
 
+    private static final Passage ETCD_HOSTS =
+            new Passage(MachineFiles.NODE, "etcd3.hosts", MachineFiles::etcdHosts);
     private static final Passage ETCD_SERVERS =
             new Passage(
                     MachineFiles.ETCD,
@@ -34,7 +37,7 @@ public record FileUpdate(InstalledFiles files) {
 
     private static List<Passage> passages(Machine machine) {
         return List.of(
-                new Passage(MachineFiles.NODE, "etcd3.hosts", MachineFiles::etcdHosts),
+                ETCD_HOSTS,
                 new Passage(MachineFiles.NODE, "restapi.allowlist", MachineFiles::allowlist),
                 new Passage(
                         MachineFiles.NODE,
@@ -101,6 +104,14 @@ public record FileUpdate(InstalledFiles files) {
             follow(ETCD_SERVERS, before, bundle.cluster(), console);
         }
         files.record(bundle);
+    }
+
+    /** Gives a member's files another list of etcd servers, without a new bundle. */
+    public void followEtcd(Description before, MachineBundle after, Console console)
+            throws IOException {
+        follow(ETCD_HOSTS, before, after.cluster(), console);
+        follow(ETCD_SERVERS, before, after.cluster(), console);
+        files.record(after);
     }
 
     /** Updates the files of a witness. */

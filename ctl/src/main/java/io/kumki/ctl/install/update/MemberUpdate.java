@@ -5,6 +5,7 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.machine.InstalledFiles;
 import io.kumki.ctl.install.machine.MachineFiles;
 import io.kumki.ctl.install.machine.SiteSettings;
+import io.kumki.ctl.install.machine.StrictMode;
 import io.kumki.ctl.install.system.RoleLogin;
 import io.kumki.ctl.install.system.SystemdUnit;
 import io.kumki.ctl.session.ClusterAccess;
@@ -29,7 +30,7 @@ import java.util.OptionalInt;
  */
 public final class MemberUpdate {
 
-    private static final String REPEAT = "Repeat this command when the cluster is healthy.";
+    private static final String REPEAT = "When there is a leader, run: kumkictl install --continue";
 
     private final Session caller;
     private final Bundle bundle;
@@ -81,9 +82,11 @@ public final class MemberUpdate {
     /** Makes the changes that all members share. It doesn't use etcd if none is pending. */
     public void changeCluster() throws IOException {
         RulesUpdate rules = new RulesUpdate(files, bundle, console);
+        rules.noteRecovery();
         if (rules.isPending()) {
             try (ClusterAccess cluster = open(session())) {
                 if (rules.apply(cluster)) {
+                    rules.noteRecovery();
                     reload.run();
                 }
             } catch (CtlException e) {
@@ -106,7 +109,16 @@ public final class MemberUpdate {
                 warn("the settings for sites in etcd aren't updated yet", e);
             }
         }
+        if (files.isPending(InstalledFiles.Pending.strict_mode)) {
+            try (ClusterAccess cluster = open(session())) {
+                new StrictMode(files, cluster, console).restore();
+            } catch (CtlException e) {
+                warn("strict mode isn't on again yet", e);
+            }
+        }
+        files.done(InstalledFiles.Pending.passwords);
         if (Rotation.isPending(bundle, NodeFile.of(files))) {
+            files.note(InstalledFiles.Pending.passwords);
             Session session = session();
             try (EachGroup all =
                     bundle.citus().isPresent()
@@ -127,6 +139,7 @@ public final class MemberUpdate {
                             .formatted(obstacle.get()));
             return;
         }
+        files.done(InstalledFiles.Pending.passwords);
         console.print("The new passwords are in force.");
         Optional<String> need = rotation.needForOldPasswords();
         if (need.isPresent()) {

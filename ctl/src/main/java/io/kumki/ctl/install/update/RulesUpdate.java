@@ -67,6 +67,15 @@ record RulesUpdate(InstalledFiles files, Bundle bundle, Console console) {
         }
     }
 
+    /** Shows the agent whether this machine still has the temporary rules of a recovery. */
+    void noteRecovery() throws IOException {
+        if (hasRulesForRecovery()) {
+            files.note(InstalledFiles.Pending.recovery_rules);
+        } else {
+            files.done(InstalledFiles.Pending.recovery_rules);
+        }
+    }
+
     boolean isPending() {
         return !files.text(PENDING).isEmpty() || hasRulesForRecovery();
     }
