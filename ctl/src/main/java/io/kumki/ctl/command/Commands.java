@@ -25,6 +25,8 @@ import io.kumki.ctl.command.machines.InstallCommand;
 import io.kumki.ctl.command.machines.MachineCommand;
 import io.kumki.ctl.command.machines.PasswordsCommand;
 import io.kumki.ctl.command.machines.StorageCommand;
+import io.kumki.ctl.command.machines.SurviveCommand;
+import io.kumki.ctl.command.machines.UninstallCommand;
 import io.kumki.ctl.command.operate.DemoteClusterCommand;
 import io.kumki.ctl.command.operate.FailoverCommand;
 import io.kumki.ctl.command.operate.FlushCommand;
@@ -67,7 +69,8 @@ public final class Commands {
                         .with("install", InstallCommand::new)
                         .with("machine", MachineCommand::new)
                         .with("certificates", CertificatesCommand::new)
-                        .with("storage", StorageCommand::new),
+                        .with("storage", StorageCommand::new)
+                        .with("uninstall", UninstallCommand::new),
                 new Group("Look at a cluster")
                         .with("list", ListCommand::new)
                         .with("topology", TopologyCommand::new)
@@ -80,6 +83,7 @@ public final class Commands {
                 new Group("Change the leader")
                         .with("switchover", SwitchoverCommand::new)
                         .with("failover", FailoverCommand::new)
+                        .with("survive", SurviveCommand::new)
                         .with("flush", FlushCommand::new),
                 new Group("Maintain")
                         .with("pause", PauseCommand::new)
