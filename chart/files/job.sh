@@ -51,7 +51,12 @@ etcd_listens() { timeout 3 bash -c ': <"$0"' "/dev/tcp/$KUMKI_SCOPE-etcd-$1/$2" 
 etcd_is_open() { [[ $(http "$KUMKI_SCOPE-etcd-$1/2379" 3 'GET /version HTTP/1.0' 2>/dev/null) == *etcdserver* ]]; } # NUMBER
 has_old_ports() { [ "$JOB_OWN_ETCD" = true ] && { etcd_is_open 0 || etcd_is_open 1 || etcd_is_open 2; }; }
 follows_source() { [[ ${SETUP_DYNAMIC:-} == *'"standby_cluster":{'* ]]; }
-await_health() { kumkictl wait --members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT" || refuse 'the cluster is unhealthy; see "kumkictl why"'; }
+# A lost etcd server must not block a release. Older images lack the option, and never wait for etcd.
+await_health() {
+    local options=(--members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT")
+    [[ $(kumkictl wait --help) != *--ignore-etcd* ]] || options+=(--ignore-etcd)
+    kumkictl wait "${options[@]}" || refuse 'the cluster is unhealthy; see "kumkictl why"'
+}
 
 wanted_major() { echo "${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")}"; }
 

@@ -117,7 +117,7 @@ public final class Agent {
         RestServer.start(
                         vertx,
                         parts.node().rest(),
-                        parts.features.view(),
+                        parts.features.view(loader.path()),
                         parts.features.control(this::reload))
                 .onSuccess(opened -> {
                     if (ending) {

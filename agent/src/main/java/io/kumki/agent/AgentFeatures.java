@@ -18,6 +18,7 @@ import io.kumki.agent.features.dump.Dumps;
 import io.kumki.agent.features.health.ClusterHealth;
 import io.kumki.agent.features.health.InstalledVersions;
 import io.kumki.agent.features.health.LocalFacts;
+import io.kumki.agent.features.health.PendingSteps;
 import io.kumki.agent.features.health.RosterKeeper;
 import io.kumki.agent.features.health.SelfTestPlans;
 import io.kumki.agent.features.health.VerifiedKeeper;
@@ -46,6 +47,7 @@ import io.kumki.restapi.HealthControl;
 import io.kumki.restapi.NodeView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -180,7 +182,7 @@ final class AgentFeatures {
                 core::node, postgres, core.configuration::recover, core.store, clock);
     }
 
-    AgentView view() {
+    AgentView view(Optional<Path> configFile) {
         return new AgentView(
                         core.loop.publisher(),
                         clock,
@@ -191,7 +193,7 @@ final class AgentFeatures {
                         Optional.of(pooler))
                 .with(dumps)
                 .with(certificates)
-                .withHealth(this::health);
+                .withHealth(view -> health(view, new PendingSteps(configFile)));
     }
 
     AgentControl control(Runnable reload) {
@@ -213,16 +215,18 @@ final class AgentFeatures {
                 verifications.close());
     }
 
-    private HealthControl health(NodeView view) {
+    private HealthControl health(NodeView view, PendingSteps pending) {
         return new ClusterHealth(
                 core.store,
                 core.peers,
                 clock,
+                core.loop::lastGoodView,
                 new LocalFacts(
                         core::node,
                         postgres,
-                        new SelfTestPlans(view, pooler::checkLogin, clock::wall),
-                        versions));
+                        new SelfTestPlans(view, pooler::checkLogin, core.store, clock::wall),
+                        versions,
+                        pending));
     }
 
     /** Logs the programs that are newer than the tested ones. Doesn't block. */

@@ -70,6 +70,13 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
 
     Future<StoreHealth> checkHealth();
 
+    /**
+     * Which of etcd's servers answer this client. Their connections to each other may be left out.
+     */
+    default Future<List<EtcdMember>> readServers() {
+        return checkHealth().map(StoreHealth::members);
+    }
+
     /** The version of the etcd server in use; empty without etcd, or if it doesn't answer. */
     default Future<Optional<Version>> readVersion() {
         return Future.succeededFuture(Optional.empty());

@@ -34,6 +34,8 @@ final class Checks {
             return findings.stream().filter(Checks::appliesToSingleServer).toList();
         }
         findings.addAll(EtcdChecks.of(evidence.etcd().get(), evidence.view()));
+        EtcdLinks.check(evidence.sites()).ifPresent(findings::add);
+        EtcdChecks.ofSuccessors(evidence).ifPresent(findings::add);
         findings.addAll(SiteChecks.of(evidence).findings());
         return Stream.concat(
                         vanished(evidence).stream(),

@@ -1,6 +1,7 @@
 package io.kumki.health;
 
 import io.kumki.common.versions.KnownVersions;
+import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore.ServerHealth;
 import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.cluster.Amounts;
@@ -88,6 +89,52 @@ final class EtcdChecks {
                 .distinct()
                 .forEach(findings::add);
         return findings;
+    }
+
+    /** A standby can take over only through an etcd server that outlasts the leader. */
+    static Optional<Finding> ofSuccessors(Evidence evidence) {
+        SiteMap map = evidence.sites();
+        return cutOff(
+                        evidence,
+                        new Rehearsal(evidence.view(), evidence.reports()),
+                        map.votersApartFromLeader(),
+                        "machine")
+                .map(one -> one.answers(Answer.no, Question.failover))
+                .or(() ->
+                        evidence.view()
+                                .leader()
+                                .flatMap(map::siteOf)
+                                .map(SiteChecks.of(evidence)::lossOf)
+                                .flatMap(loss ->
+                                        cutOff(
+                                                evidence,
+                                                loss.rehearsal(),
+                                                loss.votersElsewhere().toList(),
+                                                "site"))
+                                .map(one -> one.answers(Answer.no, Question.site_loss)));
+    }
+
+    private static Optional<Finding> cutOff(
+            Evidence evidence, Rehearsal election, List<EtcdMember> left, String lost) {
+        List<Report> winners = election.winners();
+        boolean cut =
+                !left.isEmpty()
+                        && !winners.isEmpty()
+                        && winners.stream()
+                                .allMatch(winner ->
+                                        left.stream()
+                                                .allMatch(server ->
+                                                        evidence.proofs().misses(winner, server)));
+        return cut
+                ? Optional.of(
+                        Check.standbys.warning(
+                                "without the leader's "
+                                        + lost
+                                        + ", "
+                                        + winners.getFirst().name()
+                                        + " would reach no etcd server",
+                                FailedTests.OPEN_ETCD))
+                : Optional.empty();
     }
 
     private static Optional<Finding> server(ServerHealth server, ClusterSettings settings) {

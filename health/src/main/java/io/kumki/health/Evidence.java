@@ -149,7 +149,7 @@ public record Evidence(
     }
 
     public Proofs proofs() {
-        return new Proofs(view, reports, facts);
+        return new Proofs(view, reports, facts, etcdMembers(etcd));
     }
 
     MemberFacts factsOf(Report report) {

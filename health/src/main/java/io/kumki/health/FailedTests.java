@@ -6,6 +6,9 @@ import io.kumki.health.Question.Answer;
 /** The words for a {@link SelfTest} that gave no proof. */
 final class FailedTests {
 
+    static final String OPEN_ETCD =
+            "Let each member reach the client port of every etcd server, usually 2379.";
+
     private FailedTests() {}
 
     static Check check(SelfTest.Kind kind) {
@@ -13,7 +16,7 @@ final class FailedTests {
             case network_login -> Check.leader;
             case pooled_login -> Check.pooler;
             case citus_groups, citus_roles -> Check.citus;
-            case rewind, libraries, repository -> Check.standbys;
+            case etcd, rewind, libraries, repository -> Check.standbys;
             case collations, databases -> Check.parameters;
             case backup_files, archive -> Check.backups;
         };
@@ -26,6 +29,7 @@ final class FailedTests {
             case pooled_login -> "a login through the pooler of " + member;
             case citus_groups -> "a query from " + member + " to every Citus group";
             case citus_roles -> "whether the Citus workers admit the applications' roles";
+            case etcd -> "whether " + member + " reaches etcd's servers";
             case rewind -> "whether " + member + " could rewind from " + test.subject();
             case libraries -> "whether " + member + " has the databases' libraries";
             case collations -> "whether " + member + " has the databases' collations";
@@ -78,6 +82,18 @@ final class FailedTests {
                                                     + ". If that doesn't help, read the worker's PostgreSQL log.")
                                     .openly(
                                             "a role can't log in from the coordinator to a Citus worker");
+            case etcd ->
+                    subject.isEmpty()
+                            ? Check.standbys
+                                    .unknown(
+                                            member + " can't list etcd's servers: " + why,
+                                            OPEN_ETCD)
+                                    .openly(member + " can't list etcd's servers")
+                            : Check.standbys
+                                    .warning(
+                                            member + " can't reach the etcd server " + subject,
+                                            OPEN_ETCD)
+                                    .openly(member + " can't reach an etcd server");
             case rewind ->
                     warning(
                             test,

@@ -1,5 +1,6 @@
 package io.kumki.health;
 
+import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
@@ -21,8 +22,13 @@ import java.util.stream.Stream;
  *
  * @param reports of all members of one group
  * @param facts of the members whose agents answered
+ * @param etcd as the caller sees it
  */
-public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberFacts> facts) {
+public record Proofs(
+        ClusterView view,
+        List<Report> reports,
+        Map<Member, MemberFacts> facts,
+        List<EtcdMember> etcd) {
 
     /** A healthy but large repository may take this long, so a test that runs is no alarm yet. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -55,6 +61,16 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
                 .flatMap(test -> test.age().stream())
                 .max(Comparator.naturalOrder())
                 .orElse(Duration.ZERO);
+    }
+
+    /** Whether that etcd server doesn't answer this member. */
+    boolean misses(Report member, EtcdMember server) {
+        return own(member).stream()
+                .flatMap(own -> own.tests().stream())
+                .anyMatch(test ->
+                        test.kind() == Kind.etcd
+                                && test.recent()
+                                && test.subject().equals(server.label()));
     }
 
     private List<Finding> ofLeader(Report leader) {
@@ -142,6 +158,12 @@ public record Proofs(ClusterView view, List<Report> reports, Map<Member, MemberF
                                     ? test.proves() || !hasLeadersLibraries(member)
                                     : !leaderFailsToo(test));
             case collations, databases -> test.recent() && (leads || !leaderFailsToo(test));
+            case etcd ->
+                    (leads || isCandidate(member))
+                            && etcd.stream()
+                                    .noneMatch(server ->
+                                            server.state() == EtcdMember.State.SILENT
+                                                    && server.label().equals(test.subject()));
             case repository -> isCandidate(member);
             case backup_files, archive -> leads && BackupChecks.lastBackup(reports).isPresent();
         };

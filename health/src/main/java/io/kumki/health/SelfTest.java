@@ -30,6 +30,10 @@ public record SelfTest(
          * The workers admit the applications' roles. The subject of a failure is one they refuse.
          */
         citus_roles(Question.write, Duration.ofMinutes(30)),
+        /**
+         * A read from each of etcd's servers. The subject of a failure is one that doesn't answer.
+         */
+        etcd(Question.failover, Duration.ofMinutes(2)),
         /** What pg_rewind needs to copy from the subject, which is another member. */
         rewind(Question.failover, Duration.ofMinutes(30)),
         /** The databases' libraries are installed. The subject of a failure is one that isn't. */

@@ -1,7 +1,6 @@
 package io.kumki.health;
 
 import io.kumki.dcs.EtcdMember;
-import io.kumki.dcs.EtcdMember.State;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
@@ -63,9 +62,9 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
                         .toList());
     }
 
-    /** The voters that may answer without this site. One without a site counts. */
+    /** The voters that may reach each other without this site. One without a site counts. */
     public long etcdLeft() {
-        return votersElsewhere().filter(server -> server.state() != State.SILENT).count();
+        return new EtcdLinks(votersElsewhere().toList()).votes();
     }
 
     /** Which member would lead, how soon, and what could be lost. Empty if none would. */
@@ -86,7 +85,16 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
                 ? "within seconds (fast_failover)"
                 : "when the lease runs out (at most "
                         + settings().timing().ttl().toSeconds()
-                        + " s)";
+                        + " s"
+                        + withoutRepository()
+                        + ")";
+    }
+
+    /** No setting names the repository's site. Only a fast failover skips a silent archive. */
+    private String withoutRepository() {
+        return reports.stream().anyMatch(report -> report.status().has("backup"))
+                ? ", and up to 25 s more if the backups' repository is lost too"
+                : "";
     }
 
     private String loss() {
@@ -117,7 +125,7 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
                 && settings.standbyCluster().isEmpty();
     }
 
-    private Stream<EtcdMember> votersElsewhere() {
+    Stream<EtcdMember> votersElsewhere() {
         return map.voters().stream()
                 .filter(server -> !map.siteOf(server).equals(Optional.of(site)));
     }
@@ -127,6 +135,14 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
         long elsewhere = votersElsewhere().count();
         if (elsewhere == voters || etcdLeft() > voters / 2) {
             return Optional.empty();
+        }
+        Optional<String> broken = new EtcdLinks(votersElsewhere().toList()).broken();
+        if (broken.isPresent() && elsewhere > voters / 2) {
+            String problem = "etcd would have no majority, because ";
+            return Optional.of(
+                    fatal(problem + broken.get(), EtcdLinks.REMEDY)
+                            .openly(withoutSite(problem + EtcdLinks.OPEN_PROBLEM))
+                            .withCode(Finding.SITE_LAYOUT));
         }
         return Optional.of(
                 fatal(

@@ -77,6 +77,28 @@ public record SiteMap(
         return etcd.stream().filter(one -> one.state() != EtcdMember.State.LEARNER).toList();
     }
 
+    /** The voters on machines without a member. None if all of etcd has machines of its own. */
+    public List<EtcdMember> witnesses() {
+        List<String> used =
+                Stream.concat(members().map(Place::hostsOf), places().map(Place::hosts))
+                        .flatMap(List::stream)
+                        .toList();
+        // the roster has no host for a vanished member without a site
+        List<String> names = roster.members().keySet().stream().map(MemberName::value).toList();
+        List<EtcdMember> alone =
+                voters().stream()
+                        .filter(server ->
+                                !hosts.overlap(used, server.hosts())
+                                        && !names.contains(server.name()))
+                        .toList();
+        return alone.size() < voters().size() ? alone : List.of();
+    }
+
+    List<EtcdMember> votersApartFromLeader() {
+        List<String> lost = view.leaderMember().map(Place::hostsOf).orElse(List.of());
+        return voters().stream().filter(server -> !hosts.overlap(lost, server.hosts())).toList();
+    }
+
     List<EtcdMember> votersWithoutSite() {
         return voters().stream().filter(server -> siteOf(server).isEmpty()).toList();
     }

@@ -82,7 +82,9 @@ public record Verdict(
         return only(
                 time,
                 Check.etcd
-                        .critical(error, "Fix this first: nothing else could be checked.")
+                        .critical(
+                                error,
+                                "Fix this first: nothing else could be checked. After a loss of machines, see docs/tasks/machines.md.")
                         .openly("this member can't read etcd, so nothing else could be checked"));
     }
 

@@ -1,6 +1,7 @@
 package io.kumki.health;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.cluster.LeaderChanges;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -33,6 +34,11 @@ public final class VerdictJson {
                     .ifPresent(time -> fields.put("last_backup", time.toString()));
             BackupChecks.verified(known).ifPresent(time -> fields.put("verified", time.toString()));
             fields.put("members", members(known));
+            fields.put(
+                    "witnesses",
+                    known.sites().witnesses().stream()
+                            .map(server -> witness(server, known.sites()))
+                            .toList());
             fields.put(
                     "leader_changes",
                     known.changes().entries().reversed().stream()
@@ -86,6 +92,14 @@ public final class VerdictJson {
                         .filter(port -> port.has("port"))
                         .map(VerdictJson::pooler)
                         .toList());
+        return fields;
+    }
+
+    /** Without its name, which may be its address. */
+    private static Map<String, Object> witness(EtcdMember server, SiteMap map) {
+        Map<String, Object> fields = new LinkedHashMap<>();
+        fields.put("state", server.state().text());
+        map.siteOf(server).ifPresent(site -> fields.put("site", site.value()));
         return fields;
     }
 

@@ -47,7 +47,7 @@ class SiteLossTest {
         scene.sites("a", "b", "c");
         assertReply(
                 "healthy",
-                "yes: without the site a, postgresql1 would take over when the lease runs out (at most 30 s), with every synchronous commit; checked just now");
+                "yes: without the site a, postgresql1 would take over when the lease runs out (at most 30 s, and up to 25 s more if the backups' repository is lost too), with every synchronous commit; checked just now");
     }
 
     @Test
@@ -148,6 +148,63 @@ class SiteLossTest {
     }
 
     @Test
+    void etcdServersCountOnlyIfTheyReachEachOther() {
+        witness("'ttl': 30");
+        scene.sync("postgresql2", 0);
+        links(2, Optional.of(List.of("w")));
+        assertReply(
+                "warning",
+                "no: without the site a, etcd would have no majority, because the etcd servers e2 and w have no connection");
+        assertThat(json().toString()).doesNotContain("e2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"e1, warning yes no yes", "e0, warning yes at_risk yes"})
+    void aBrokenLinkCountsWithoutSitesToo(String other, String summary) {
+        links(2, Optional.of(List.of(other)));
+        assertThat(scene.summary()).isEqualTo(summary);
+    }
+
+    @Test
+    void oneEndOfEachLinkMustReportIt() {
+        links(1, Optional.empty());
+        assertThat(scene.summary()).isEqualTo("healthy yes yes yes");
+        links(2, Optional.empty());
+        assertThat(scene.summary()).isEqualTo("healthy yes unknown yes");
+    }
+
+    @Test
+    void theSuccessorMustReachAnEtcdServerThatSurvives() {
+        String test = "{'test': 'etcd', 'subject': '%s', 'age_seconds': 1, 'error': 'silent'}";
+        scene.facts(1, "'evidence': {'tests': [" + test.formatted("e1") + "]}");
+        assertThat(scene.summary()).isEqualTo("warning yes at_risk yes");
+        scene.facts(
+                1,
+                "'evidence': {'tests': ["
+                        + test.formatted("e1")
+                        + ", "
+                        + test.formatted("e2")
+                        + "]}");
+        assertThat(scene.summary()).isEqualTo("warning yes no yes");
+    }
+
+    @Test
+    void onlyAServerWithoutAMemberIsAWitness() {
+        scene.vanish(1);
+        scene.etcdMembers.set(1, new EtcdMember("postgresql1", List.of("192.0.2.1"), State.SILENT));
+        scene.etcdMembers.add(new EtcdMember("w", List.of("192.0.2.9"), State.SILENT));
+        assertThat(json().path("witnesses")).hasToString("[{\"state\":\"unreachable\"}]");
+    }
+
+    @Test
+    void withoutEtcdOnlyAPrimaryKeepsWritesPossible() {
+        assertThat(EtcdOutage.of("shop", scene.reports)).isEmpty();
+        scene.silence(0);
+        assertThat(EtcdOutage.of("shop", scene.reports).orElseThrow().remedy())
+                .endsWith("kumkictl survive shop");
+    }
+
+    @Test
     void aNameIsLookedUp() {
         HostIdentity hosts = HostIdentity.lookUp(List.of("localhost"));
         assertThat(hosts.overlap(List.of("localhost"), List.of("127.0.0.1"))).isTrue();
@@ -239,6 +296,12 @@ class SiteLossTest {
         scene.sites("a", "a", "b");
         scene.etcdMembers.set(1, new EtcdMember("w", List.of("192.0.2.9"), State.ANSWERS));
         scene.config("'etcd_sites': {'w': 'c'}, " + config);
+    }
+
+    private void links(int server, Optional<List<String>> cutFrom) {
+        EtcdMember old = scene.etcdMembers.get(server);
+        scene.etcdMembers.set(
+                server, new EtcdMember(old.name(), old.hosts(), old.state(), cutFrom));
     }
 
     private JsonNode json() {

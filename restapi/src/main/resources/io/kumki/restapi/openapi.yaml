@@ -1852,6 +1852,10 @@ components:
               left: {type: string}
               replay_lag: {type: integer}
               poolers: {type: array, items: {type: object, additionalProperties: true}}
+        witnesses:
+          type: array
+          description: the etcd servers without a member, with site and state (running, unreachable or unchecked)
+          items: {type: object, additionalProperties: {type: string}}
         leader_changes:
           type: array
           description: newest first, with time, from, to, reason and loss

@@ -117,6 +117,25 @@ class VerdictIT {
     }
 
     @Test
+    @Order(3)
+    void stepsThatWaitForTheOperator() throws Exception {
+        Path installed = Files.createDirectory(third.config().resolveSibling("installed"));
+        Files.createFile(installed.resolve("pending_arrival"));
+        Files.createFile(installed.resolve("pending_passwords"));
+        Path marker = Files.createFile(installed.resolve("pending_etcd_restart"));
+        String good = Files.readString(third.config());
+        reload(third, good + "site: dc2\n");
+        watched.awaitFinding(
+                "restarts", "n3: its file has the site dc2, but its agent still runs with no site");
+        assertThat(watched.doctor())
+                .contains("n3: kumkictl install has yet to restart etcd", "install --continue");
+
+        Files.delete(marker);
+        reload(third, good);
+        watched.awaitNoProblem();
+    }
+
+    @Test
     @Order(4)
     void archivingThatIsOff() throws Exception {
         alter(third, "SET archive_mode = off");
@@ -275,9 +294,27 @@ class VerdictIT {
         assertThat(kumkictl.exits(0, "list")).contains("n3 left the cluster");
         assertThat(kumkictl.exits(1, "forget n1")).contains("is still a member");
         assertThat(kumkictl.exits(1, "forget n9")).contains("It expects [n1, n2, n3]");
+        assertThat(kumkictl.exits(1, "wait --timeout 0"))
+                .contains("the etcd server m2 doesn't answer");
         cluster.etcd.relaunch(2);
         kumkictl.exits(0, "forget n3");
         watched.awaitNoProblem();
+    }
+
+    @Test
+    @Order(10)
+    void aSurvivorWithoutEtcdsMajoritySaysThatClientsCannotWrite() {
+        cluster.etcd.kill(1);
+        cluster.etcd.kill(2);
+        cluster.nodes.get(1).killAll();
+
+        Await.until(
+                "a no with its remedy",
+                LIMIT,
+                () ->
+                        watched.doctor()
+                                .matches("(?s).*kumkictl survive it.*Can clients write\\? +no: .*"),
+                watched::doctor);
     }
 
     private static void awaitText(Browser browser, String id, String text) {

@@ -2,6 +2,7 @@ package io.kumki.ctl.doctor;
 
 import io.kumki.common.sql.Sql;
 import io.kumki.config.environment.ImageFiles;
+import io.kumki.ctl.config.CtlConfig;
 import io.kumki.ctl.config.StoreChoice;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.CtlException;
@@ -14,6 +15,8 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.sql.Login;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.health.EtcdOutage;
 import io.kumki.health.Evidence;
 import io.kumki.health.FactsJson;
 import io.kumki.health.FencingCheck;
@@ -26,6 +29,7 @@ import io.kumki.health.Verdict;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -62,7 +66,28 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
 
     /** An expired local certificate is a likely reason why etcd doesn't answer. */
     public Verdict withoutEtcd(String error) {
-        return withLocalFiles(Verdict.withoutEtcd(session.clock().instant(), error));
+        return withLocalFiles(Verdict.withoutEtcd(session.clock().instant(), error))
+                .with(askLocalAgent());
+    }
+
+    /** Without etcd, only an agent still has the members' addresses. */
+    private List<Finding> askLocalAgent() {
+        CtlConfig config = session.config();
+        Optional<String> address =
+                config.value("restapi.connect_address").or(() -> config.value("restapi.listen"));
+        if (address.isEmpty() || !config.scope().equals(Optional.of(cluster.name()))) {
+            return List.of();
+        }
+        String scheme = config.value("restapi.certfile").isPresent() ? "https://" : "http://";
+        Member local = Member.reachedBy(new MemberName("the local agent"), scheme + address.get());
+        try {
+            return EtcdOutage.in(session.api().get(local, "verdict").json());
+        } catch (ApiUnreachableException | CtlException e) {
+            return List.of(
+                    Check.members.unknown(
+                            String.valueOf(e.getMessage()),
+                            "Read its log. After a restart, it waits for etcd before it answers."));
+        }
     }
 
     private Verdict withLocalFiles(Verdict verdict) {

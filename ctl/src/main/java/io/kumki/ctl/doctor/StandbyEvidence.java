@@ -9,6 +9,7 @@ import io.kumki.health.Proofs;
 import io.kumki.health.Rehearsal;
 import io.kumki.health.Report;
 import io.kumki.health.ServerFacts;
+import java.util.List;
 
 /** Gathers the verdict's evidence that the standbys could do the leader's job. */
 public final class StandbyEvidence {
@@ -24,7 +25,8 @@ public final class StandbyEvidence {
                                 .filter(Report::running)
                                 .map(Report::member)
                                 .toList(),
-                        member -> facts(session, member)));
+                        member -> facts(session, member)),
+                List.of());
     }
 
     private static MemberFacts facts(Session session, Member member) {

@@ -122,6 +122,28 @@ class SiteCommandsTest {
     }
 
     @Test
+    void a_lost_witness_is_listed_and_waited_for() {
+        store.health(
+                new StoreHealth(
+                        2,
+                        List.of(),
+                        false,
+                        List.of(),
+                        Optional.empty(),
+                        List.of(
+                                new EtcdMember(
+                                        "e1", List.of("127.0.0.1"), EtcdMember.State.ANSWERS),
+                                new EtcdMember(
+                                        "e3", List.of("witness"), EtcdMember.State.SILENT))));
+
+        assertThat(run("list").err()).isEqualTo("Witness e3 in the site c: unreachable\n");
+        assertThat(run("list -f json").toString()).doesNotContain("e3");
+        assertRefused("wait --timeout 0", "the etcd server e3 doesn't answer");
+        assertThat(List.of("--for leader", "--member postgresql1", "--ignore-etcd"))
+                .allMatch(option -> run("wait --timeout 0 " + option).exitCode() == 0);
+    }
+
+    @Test
     void two_forms_of_an_accent_name_the_same_site() {
         assertThat(new Site("Zu\u0308rich").essence()).isEqualTo(new Site("Z\u00fcrich").essence());
     }

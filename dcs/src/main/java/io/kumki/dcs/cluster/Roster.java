@@ -45,18 +45,16 @@ public record Roster(
 
         /** Empty if the member has no site. */
         public static Optional<Place> of(Member member) {
-            return member.site()
-                    .map(site ->
-                            new Place(
-                                    site,
-                                    Stream.of(
-                                                    member.addresses().apiUrl(),
-                                                    member.addresses().connUrl())
-                                            .flatMap(Optional::stream)
-                                            .flatMap(url -> UrlPlace.parse(url).stream())
-                                            .map(UrlPlace::host)
-                                            .distinct()
-                                            .toList()));
+            return member.site().map(site -> new Place(site, hostsOf(member)));
+        }
+
+        public static List<String> hostsOf(Member member) {
+            return Stream.of(member.addresses().apiUrl(), member.addresses().connUrl())
+                    .flatMap(Optional::stream)
+                    .flatMap(url -> UrlPlace.parse(url).stream())
+                    .map(UrlPlace::host)
+                    .distinct()
+                    .toList();
         }
     }
 

@@ -5,6 +5,7 @@ import io.etcd.jetcd.api.RangeResponse;
 import io.kumki.common.versions.Version;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.ClusterStore.ChangeListener;
+import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.LeaseRenewal;
 import io.kumki.dcs.OperatorStore.Scope;
 import io.kumki.dcs.OperatorStore.StoreHealth;
@@ -83,7 +84,8 @@ public final class EtcdClusterStore extends KeyValueStore {
         this.tokens = new Tokens(config.credentials(), context);
         this.calls =
                 new EtcdCalls(vertx, context, endpoints, tokens, nanoClock, this::suspectWatchOn);
-        this.inspection = new EtcdInspection(path, context, calls, endpoints, tokens, nanoClock);
+        this.inspection =
+                new EtcdInspection(path, context, calls, endpoints, tokens, channels, nanoClock);
         this.leases = new Leases(calls);
         this.reads = new Reads(path.prefix());
         this.writes = new Writes(calls);
@@ -246,6 +248,12 @@ public final class EtcdClusterStore extends KeyValueStore {
     @Override
     public Future<List<Scope>> readScopes() {
         return onContext(() -> inspection.scopes().recover(this::unavailable));
+    }
+
+    @Override
+    public Future<List<EtcdMember>> readServers() {
+        return onContext(
+                () -> inspection.servers(config.discoverMembers()).recover(this::unavailable));
     }
 
     @Override

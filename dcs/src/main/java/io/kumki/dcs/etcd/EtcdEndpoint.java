@@ -49,6 +49,10 @@ final class EtcdEndpoint {
         return uri;
     }
 
+    InetAddress address() {
+        return address;
+    }
+
     /** Whether it ever answered; a first call pays for connecting and for loading classes. */
     boolean everAnswered() {
         return everAnswered;

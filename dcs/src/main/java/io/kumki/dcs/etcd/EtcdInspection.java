@@ -8,6 +8,7 @@ import io.etcd.jetcd.api.StatusRequest;
 import io.etcd.jetcd.api.StatusResponse;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import io.kumki.common.background.Background;
 import io.kumki.common.versions.Version;
 import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore.Scope;
@@ -15,6 +16,7 @@ import io.kumki.dcs.OperatorStore.ServerHealth;
 import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.dcs.etcd.EtcdCalls.Repeat;
+import io.netty.handler.ssl.SslContext;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -22,8 +24,12 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -40,6 +46,7 @@ record EtcdInspection(
         EtcdCalls calls,
         EtcdEndpoints endpoints,
         Tokens tokens,
+        Channels channels,
         LongSupplier nanoClock) {
 
     private static final Logger LOG = LoggerFactory.getLogger(EtcdInspection.class);
@@ -76,35 +83,75 @@ record EtcdInspection(
      * @param discovers whether the members that etcd lists now become endpoints
      */
     Future<StoreHealth> health(boolean discovers) {
-        return calls.call(
-                        EtcdApi.MEMBERS,
-                        MemberListRequest.getDefaultInstance(),
-                        Repeat.FREELY,
-                        calls.deadlineNanos())
-                .compose(answer -> {
-                    List<String> urls = Discovery.clientUrls(answer.message().getMembersList());
-                    List<String> unprotected = endpoints.withoutTls(urls);
-                    if (discovers) {
-                        endpoints.discovered(urls);
-                    }
+        return members(discovers)
+                .compose(members -> {
                     int voters =
-                            (int)
-                                    answer.message().getMembersList().stream()
-                                            .filter(member -> !member.getIsLearner())
-                                            .count();
-                    return Future.all(endpoints.inOrder().stream().map(this::check).toList())
-                            .map(all -> all.<Checked>list())
+                            (int) members.stream().filter(member -> !member.getIsLearner()).count();
+                    Map<Long, Set<Long>> links = new TreeMap<>();
+                    return askAll(endpoint ->
+                                    status(endpoint)
+                                            .compose(status -> check(endpoint, status))
+                                            .compose(one ->
+                                                    voters > 1 && one.answeredBy().isPresent()
+                                                            ? activePeers(endpoint)
+                                                                    .map(found -> {
+                                                                        links.putAll(found);
+                                                                        return one;
+                                                                    })
+                                                            : Future.succeededFuture(one)))
                             .map(all ->
                                     new StoreHealth(
                                             voters,
                                             all.stream().map(Checked::health).toList(),
                                             !discovers,
-                                            unprotected,
+                                            endpoints.withoutTls(Discovery.clientUrls(members)),
                                             Optional.empty(),
-                                            answer.message().getMembersList().stream()
-                                                    .map(member -> describe(member, all))
-                                                    .sorted(Comparator.comparing(EtcdMember::label))
-                                                    .toList()));
+                                            describe(members, all, links)));
+                });
+    }
+
+    Future<List<EtcdMember>> servers(boolean discovers) {
+        return members(discovers)
+                .compose(members ->
+                        askAll(endpoint -> check(endpoint, StatusResponse.getDefaultInstance()))
+                                .map(all -> describe(members, all, Map.of())));
+    }
+
+    private Future<List<Member>> members(boolean discovers) {
+        return calls.call(
+                        EtcdApi.MEMBERS,
+                        MemberListRequest.getDefaultInstance(),
+                        Repeat.FREELY,
+                        calls.deadlineNanos())
+                .map(answer -> {
+                    List<Member> members = answer.message().getMembersList();
+                    if (discovers) {
+                        endpoints.discovered(Discovery.clientUrls(members));
+                    }
+                    return members;
+                });
+    }
+
+    private Future<List<Checked>> askAll(Function<EtcdEndpoint, Future<Checked>> question) {
+        return Future.all(endpoints.inOrder().stream().map(question).toList())
+                .map(all -> all.<Checked>list());
+    }
+
+    /** Empty if they can't be read, which the verdict reports. */
+    private Future<Map<Long, Set<Long>>> activePeers(EtcdEndpoint endpoint) {
+        Optional<SslContext> tls =
+                "https".equals(endpoint.uri().getScheme())
+                        ? Optional.of(channels.tls().current())
+                        : Optional.empty();
+        return Background.virtual("etcd-peers")
+                .call(
+                        () -> ActivePeers.read(endpoint.uri(), endpoint.address(), tls),
+                        task -> context.runOnContext(_ -> task.run()))
+                .otherwise(failure -> {
+                    LOG.atDebug()
+                            .addKeyValue("error", failure.toString())
+                            .log("etcd's metrics can't be read");
+                    return Map.of();
                 });
     }
 
@@ -113,20 +160,41 @@ record EtcdInspection(
      */
     private record Checked(URI uri, ServerHealth health, OptionalLong answeredBy) {}
 
-    private static EtcdMember describe(Member member, List<Checked> checked) {
-        List<String> hosts =
-                Stream.concat(
-                                member.getClientURLsList().stream(),
-                                member.getPeerURLsList().stream())
-                        .flatMap(text -> MemberUrls.parse(text).stream())
-                        .flatMap(uri -> UrlPlace.of(uri).stream())
-                        .map(UrlPlace::host)
-                        .distinct()
-                        .toList();
-        return new EtcdMember(member.getName(), hosts, state(member, checked));
+    private List<EtcdMember> describe(
+            List<Member> members, List<Checked> checked, Map<Long, Set<Long>> links) {
+        return members.stream()
+                .map(member ->
+                        new EtcdMember(
+                                member.getName(),
+                                hosts(member),
+                                state(member, checked, links),
+                                Optional.ofNullable(links.get(member.getID()))
+                                        .map(active -> cutFrom(member, members, active))))
+                .sorted(Comparator.comparing(EtcdMember::label))
+                .toList();
     }
 
-    private static EtcdMember.State state(Member member, List<Checked> checked) {
+    private static List<String> cutFrom(Member member, List<Member> members, Set<Long> active) {
+        return members.stream()
+                .filter(other ->
+                        !other.equals(member)
+                                && !other.getIsLearner()
+                                && !active.contains(other.getID()))
+                .map(Member::getName)
+                .toList();
+    }
+
+    private static List<String> hosts(Member member) {
+        return Stream.concat(member.getClientURLsList().stream(), member.getPeerURLsList().stream())
+                .flatMap(text -> MemberUrls.parse(text).stream())
+                .flatMap(uri -> UrlPlace.of(uri).stream())
+                .map(UrlPlace::host)
+                .distinct()
+                .toList();
+    }
+
+    private EtcdMember.State state(
+            Member member, List<Checked> checked, Map<Long, Set<Long>> links) {
         if (member.getIsLearner()) {
             return EtcdMember.State.LEARNER;
         }
@@ -134,9 +202,15 @@ record EtcdInspection(
                 .anyMatch(one -> one.answeredBy().equals(OptionalLong.of(member.getID())))) {
             return EtcdMember.State.ANSWERS;
         }
+        // an advertised address may be closed to this client, although the server runs
+        boolean runs =
+                !links.isEmpty()
+                        && links.values().stream()
+                                .allMatch(active -> active.contains(member.getID()));
         boolean failed =
                 member.getClientURLsList().stream()
                         .flatMap(text -> MemberUrls.parse(text).stream())
+                        .filter(uri -> !runs || endpoints.configured().contains(uri))
                         .anyMatch(uri ->
                                 checked.stream()
                                         .anyMatch(one ->
@@ -147,27 +221,23 @@ record EtcdInspection(
                 : EtcdMember.State.UNCHECKED;
     }
 
-    /** The first call pays for the connection, so the second one is timed. */
-    private Future<Checked> check(EtcdEndpoint endpoint) {
+    /** The call for the status has paid for the connection, so this one is timed. */
+    private Future<Checked> check(EtcdEndpoint endpoint, StatusResponse status) {
         RangeRequest read =
                 RangeRequest.newBuilder().setKey(EtcdApi.bytes(path.key("leader"))).build();
-        return status(endpoint)
-                .compose(status -> {
-                    long startNanos = nanoClock.getAsLong();
-                    return send(endpoint, EtcdApi.RANGE.grpc(), read)
-                            .map(answer ->
-                                    new Checked(
-                                            endpoint.uri(),
-                                            new ServerHealth(
-                                                    endpoint.toString(),
-                                                    Optional.of(
-                                                            Duration.ofNanos(
-                                                                    nanoClock.getAsLong()
-                                                                            - startNanos)),
-                                                    List.copyOf(status.getErrorsList()),
-                                                    Version.in(status.getVersion())),
-                                            OptionalLong.of(answer.getHeader().getMemberId())));
-                })
+        long startNanos = nanoClock.getAsLong();
+        return send(endpoint, EtcdApi.RANGE.grpc(), read)
+                .map(answer ->
+                        new Checked(
+                                endpoint.uri(),
+                                new ServerHealth(
+                                        endpoint.toString(),
+                                        Optional.of(
+                                                Duration.ofNanos(
+                                                        nanoClock.getAsLong() - startNanos)),
+                                        List.copyOf(status.getErrorsList()),
+                                        Version.in(status.getVersion())),
+                                OptionalLong.of(answer.getHeader().getMemberId())))
                 .otherwise(failure ->
                         new Checked(
                                 endpoint.uri(),

@@ -106,7 +106,11 @@ public final class EtcdProcess implements AutoCloseable {
 
         /** Starts one etcd whose clients need TLS; the options name its files. */
         public EtcdProcess singleWithTls(String... options) {
-            return new EtcdProcess(programs(), 1, "https", List.of(options));
+            return withTls(1, options);
+        }
+
+        public EtcdProcess withTls(int members, String... options) {
+            return new EtcdProcess(programs(), members, "https", List.of(options));
         }
     }
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.common.tls.PemFile;
 import io.kumki.common.tls.ServedChain;
 import io.kumki.dcs.StoreUnavailableException;
+import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.etcd.EtcdConfig.Tls;
@@ -18,6 +19,7 @@ import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -89,6 +91,40 @@ class EtcdTlsIT {
                         Optional.of(directory.resolve("both.pem")),
                         Optional.empty());
         assertThat(read(tls).initialize()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void the_servers_report_a_lost_connection(EtcdProcess.Version version) {
+        try (EtcdProcess three =
+                version.withTls(
+                        3,
+                        "--cert-file=" + file("server.crt"),
+                        "--key-file=" + file("server.key"),
+                        "--client-cert-auth",
+                        "--trusted-ca-file=" + file("ca.crt"))) {
+            EtcdClusterStore store = open(three, tls("ca.crt", "client.crt", "client.key"));
+            try {
+                awaitCut(store, List.of());
+                three.kill(2);
+                awaitCut(store, List.of("m2"));
+            } finally {
+                StoreTests.await(store.close());
+            }
+        }
+    }
+
+    private static void awaitCut(EtcdClusterStore store, List<String> names) {
+        Awaitility.await()
+                .atMost(TimeLimit.scaled(Duration.ofSeconds(30)))
+                .ignoreExceptionsInstanceOf(StoreUnavailableException.class)
+                .untilAsserted(() ->
+                        assertThat(
+                                        StoreTests.await(store.checkHealth())
+                                                .members()
+                                                .getFirst()
+                                                .cutFrom())
+                                .contains(names));
     }
 
     @Test

@@ -1,10 +1,11 @@
-// The table of all members, including those that have vanished, with a plot of each standby's lag.
+// The table of all members, including those that have vanished and etcd's witnesses, with a plot of each standby's lag.
 
 import { cancelRestart, reinitialize, restart } from "./actions.js";
 import { $, ROLES, bytes, el, fill, isLeader, pageOf, plain, when } from "./page.js";
 
 const GOOD_STATES = ["running", "streaming"];
 const BAD_STATES = ["crashed", "stopped", "start failed", "stop failed", "restart failed", "initdb failed"];
+const WITNESS = "Witness";
 const PLOT = { width: 120, height: 28, spanMs: 300_000, leastTopBytes: 1 << 20 };
 
 const rows = new Map();    // member name -> its row, which is kept so that the focus stays
@@ -19,12 +20,13 @@ export function recordLag(verdict) {
 export function renderMembers(cluster, node, verdict) {
   const seen = new Map((verdict?.members ?? []).map((member) => [member.name, member]));
   const vanished = [...seen.values()].filter((one) => one.state === "vanished" && !cluster.members.some(({ name }) => name === one.name));
-  const members = [...cluster.members, ...vanished].sort(bySiteAndName);
+  const witnesses = (verdict?.witnesses ?? []).map((one, index) => ({ ...one, name: index ? `etcd server ${index + 1}` : "etcd server", role: WITNESS }));
+  const members = [...cluster.members, ...vanished, ...witnesses].sort(bySiteAndName);
   $("no-members").hidden = members.length > 0;
   for (const member of members) {
     if (!rows.has(member.name)) rows.set(member.name, el("tr", {}, el("th", { scope: "row" }), ...[1, 2, 3, 4, 5].map(() => el("td"))));
     const own = member.name === node?.patroni?.name ? node : null;
-    update(rows.get(member.name), member, seen.get(member.name) ?? {}, { own, paused: cluster.pause, changing: verdict?.status === "changing" });
+    update(rows.get(member.name), member, member.role === WITNESS ? member : seen.get(member.name) ?? {}, { own, paused: cluster.pause, changing: verdict?.status === "changing" });
   }
   const names = members.map((member) => member.name);
   for (const name of [...rows.keys()]) if (!names.includes(name)) rows.delete(name);
@@ -32,6 +34,8 @@ export function renderMembers(cluster, node, verdict) {
   fill($("members"), members.map(({ name, site }) => [name, site]), () => members.flatMap(({ name, site }, index) =>
     (grouped && (index === 0 || members[index - 1].site !== site) ? [siteRow(site), rows.get(name)] : [rows.get(name)])));
 }
+
+const hasAgent = (member) => member.state !== "vanished" && member.role !== WITNESS;
 
 /** Members without a site come last. */
 function bySiteAndName(a, b) {
@@ -53,7 +57,7 @@ function update(row, member, seen, { own, paused, changing }) {
     Object.entries(member.tags ?? {}).map(([tag, value]) => ["quiet", `${tag}: ${plain(value)}`]));
   const detail = member.left ? `left at ${when(member.left)}` : member.timeline ? `timeline ${member.timeline}` : "";
   lines(state, stateOf(member, seen, changing), [["quiet", detail], ...notesOf(member, own)]);
-  fill(lag, [samples.at(-1)?.at, member.role], () => (isLeader(member) || member.state === "vanished" ? []
+  fill(lag, [samples.at(-1)?.at, member.role], () => (isLeader(member) || !hasAgent(member) ? []
     : [el("div", {}, bytes(seen.replay_lag)), plot(member.name)]));
   lines(pooler, ["quiet", seen.poolers?.length === 0 && seen.state !== "unreachable" ? "none" : ""], (seen.poolers ?? []).map(poolerLine));
   fill(actions, [own !== null, isLeader(member), member.api_url, member.scheduled_restart, paused],
@@ -119,7 +123,7 @@ function notesOf(member, node) {
 
 /** Only a member itself can restart or reinitialize, so other members get a link to their page. */
 function buttonsOf(member, own, paused) {
-  if (member.state === "vanished") return [];
+  if (!hasAgent(member)) return [];
   const button = (label, action) => el("button", { type: "button", onclick: action, "aria-label": `${label} (${member.name})` }, label);
   if (!own) {
     const page = pageOf(member.api_url);

@@ -79,6 +79,11 @@ public final class LocalConfigLoader {
         return image.under(conventions.apply(loaded, environment.origins().keySet()));
     }
 
+    /** The file or directory, if one was given. */
+    public Optional<Path> path() {
+        return path;
+    }
+
     private LocalConfig loadSources(EnvironmentConfig environment) throws InvalidConfigException {
         List<String> warnings = new ArrayList<>();
         List<Problem> mistakes = new ArrayList<>();

@@ -7,11 +7,13 @@ import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.health.EtcdOutage;
 import io.kumki.health.Evidence;
 import io.kumki.health.FactsJson;
 import io.kumki.health.Finding;
 import io.kumki.health.LossFacts;
 import io.kumki.health.MemberFacts;
+import io.kumki.health.Parallel;
 import io.kumki.health.Report;
 import io.kumki.health.ServerFacts;
 import io.kumki.health.Verdict;
@@ -31,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -58,16 +61,26 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
     private final OperatorStore store;
     private final HttpPeers peers;
     private final LoopClock clock;
+    private final Supplier<Optional<ClusterView>> lastView;
     private final LocalFacts local;
     private final SharedWork<Examination> examinations;
     private final SharedWork<MemberFacts> facts;
     private final SharedWork<MemberFacts> newFacts;
     private final SharedWork<LossFacts> losses;
 
-    public ClusterHealth(OperatorStore store, HttpPeers peers, LoopClock clock, LocalFacts local) {
+    /**
+     * @param lastView the last one that etcd gave
+     */
+    public ClusterHealth(
+            OperatorStore store,
+            HttpPeers peers,
+            LoopClock clock,
+            Supplier<Optional<ClusterView>> lastView,
+            LocalFacts local) {
         this.store = store;
         this.peers = peers;
         this.clock = clock;
+        this.lastView = lastView;
         this.local = local;
         this.examinations = new SharedWork<>(this::check, clock::nanos);
         this.losses = new SharedWork<>(local::losses, clock::nanos);
@@ -99,7 +112,10 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
                                             .toList());
             return new Examination(verdict, VerdictJson.write(verdict, Optional.of(evidence)));
         } catch (ExecutionException e) {
-            verdict = Verdict.withoutEtcd(clock.wall(), reason(e)).with(local.certificates());
+            verdict =
+                    Verdict.withoutEtcd(clock.wall(), reason(e))
+                            .with(local.certificates())
+                            .with(outage());
         } catch (RuntimeException e) {
             // what another member sends must not leave the alerts without a verdict
             LOG.atWarn().setCause(e).log("the cluster's health can't be checked");
@@ -111,6 +127,16 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
                                     "Read this member's log."));
         }
         return new Examination(verdict, VerdictJson.write(verdict, Optional.empty()));
+    }
+
+    private List<Finding> outage() {
+        return lastView
+                .get()
+                .filter(_ -> !standalone())
+                .map(last -> Parallel.ask(List.copyOf(last.members().values()), this::report))
+                .flatMap(reports -> EtcdOutage.of(local.node().scope(), reports.values()))
+                .stream()
+                .toList();
     }
 
     /** On a member of the Citus coordinator group, all worker groups at once. */

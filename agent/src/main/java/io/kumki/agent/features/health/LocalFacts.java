@@ -69,6 +69,7 @@ public final class LocalFacts {
     private final InstantSource clock;
     private final SelfTestPlans plans;
     private final InstalledVersions versions;
+    private final PendingSteps pending;
     private final Rechecks rechecks;
     private final ClientChecks clients = new ClientChecks();
     private final DatabaseSurvey survey = new DatabaseSurvey();
@@ -80,7 +81,9 @@ public final class LocalFacts {
             Supplier<NodeConfig> node,
             Supplier<PostgresConfig> postgres,
             SelfTestPlans plans,
-            InstalledVersions versions) {
+            InstalledVersions versions,
+            PendingSteps pending) {
+        this.pending = pending;
         this.node = node;
         this.postgres = postgres;
         this.view = plans.view();
@@ -197,6 +200,8 @@ public final class LocalFacts {
     private List<Finding> ofAgent(NodeConfig config, NodeSnapshot now) {
         List<Finding> findings = new ArrayList<>(SecurityChecks.ofSettings(config, postgres.get()));
         findings.addAll(certificates());
+        findings.addAll(
+                pending.findings(config.site(), now.site(), postgres.get().rotatingRoles()));
         findings.addAll(versions.ofPrograms());
         if (now.leadership().held(view.nowNanos())) {
             fencing(now).ifPresent(findings::add);

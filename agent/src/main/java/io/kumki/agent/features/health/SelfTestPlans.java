@@ -9,6 +9,8 @@ import io.kumki.agent.features.health.Rechecks.Plan;
 import io.kumki.agent.features.pooler.PooledLogin;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.Deadline;
+import io.kumki.dcs.EtcdMember;
+import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ServerState;
@@ -33,7 +35,10 @@ import java.util.function.Supplier;
  * @param pooledLogin logs in through the pooler, unless it did so a moment ago
  */
 public record SelfTestPlans(
-        NodeView view, Supplier<Future<Optional<PooledLogin>>> pooledLogin, InstantSource clock) {
+        NodeView view,
+        Supplier<Future<Optional<PooledLogin>>> pooledLogin,
+        OperatorStore store,
+        InstantSource clock) {
 
     /** Shorter than the interval of the metrics, so that each of their verdicts has a new login. */
     private static final Duration LOGIN_LIFE = Duration.ofSeconds(20);
@@ -79,6 +84,14 @@ public record SelfTestPlans(
         if (!node.standalone()) {
             plans.add(
                     new Plan(
+                            Kind.etcd,
+                            "",
+                            List.of(node.etcd()),
+                            LOGIN_LIFE,
+                            Duration.ZERO,
+                            this::readFromEtcd));
+            plans.add(
+                    new Plan(
                             Kind.libraries,
                             "",
                             List.of(postgres),
@@ -96,6 +109,17 @@ public record SelfTestPlans(
             ofRepository(tests, backups.get(), now, leads).ifPresent(plans::add);
         }
         return plans;
+    }
+
+    /** The agent uses one server at a time, and needs the others only after a failure. */
+    private List<SelfTest> readFromEtcd() {
+        List<SelfTest> silent =
+                store.readServers().toCompletionStage().toCompletableFuture().join().stream()
+                        .filter(server -> server.state() == EtcdMember.State.SILENT)
+                        .map(server ->
+                                SelfTest.failed(Kind.etcd, server.label(), "it doesn't answer"))
+                        .toList();
+        return silent.isEmpty() ? List.of(SelfTest.passed(Kind.etcd, "")) : silent;
     }
 
     /** A result doesn't outlast a change of any group's primary. */

@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.inspect;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.MemberTable;
 import io.kumki.ctl.members.MemberTable.Style;
 import io.kumki.ctl.members.PoolerTable;
@@ -9,9 +10,12 @@ import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Roster;
+import io.kumki.health.HostIdentity;
+import io.kumki.health.SiteMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -112,8 +116,15 @@ public final class ListCommand extends ClusterCommand {
                                     ? Optional.of(ReplayTime.ask(session(), groups))
                                     : Optional.empty(),
                             Optional.ofNullable(site).map(ClusterCommand::siteNamed)));
-            if (format == OutputFormat.pretty && !cluster.allGroups()) {
-                nameVanished(cluster, groups.view(cluster.group().orElse(0)));
+            if (format == OutputFormat.pretty) {
+                ClusterView view = groups.view(cluster.group().orElse(0));
+                Roster roster = cluster.await(cluster.store().readRoster());
+                if (!cluster.allGroups()) {
+                    nameVanished(roster, view);
+                }
+                if (!all && cluster.group().isEmpty()) {
+                    nameWitnesses(cluster, groups, roster);
+                }
             }
             if (format == OutputFormat.pretty && !all && PoolerTable.configured(session())) {
                 print(PoolerTable.format(session(), groups, format));
@@ -122,14 +133,39 @@ public final class ListCommand extends ClusterCommand {
     }
 
     /** On the error stream, so that scripts get the table alone. */
-    private void nameVanished(ClusterAccess cluster, ClusterView view) {
-        cluster.await(cluster.store().readRoster())
-                .vanished(view.members().keySet())
+    private void nameVanished(Roster roster, ClusterView view) {
+        roster.vanished(view.members().keySet())
                 .forEach((name, left) ->
                         console()
                                 .printError(
                                         Roster.departure(name, left, session().clock().instant())
                                                 + ". If it left for good, run kumkictl forget "
                                                 + name));
+    }
+
+    /** Also on the error stream. */
+    private void nameWitnesses(ClusterAccess cluster, Groups groups, Roster roster) {
+        try {
+            SiteMap map =
+                    new SiteMap(
+                            groups.view(0),
+                            roster,
+                            List.copyOf(groups.members()),
+                            cluster.await(cluster.store().readServers()),
+                            HostIdentity.AS_WRITTEN);
+            for (EtcdMember server : map.witnesses()) {
+                console()
+                        .printError(
+                                "Witness "
+                                        + server.label()
+                                        + map.siteOf(server)
+                                                .map(its -> " in the site " + its)
+                                                .orElse("")
+                                        + ": "
+                                        + server.state().text());
+            }
+        } catch (CtlException e) {
+            console().printError("etcd's servers can't be listed: " + e.getMessage());
+        }
     }
 }

@@ -8,6 +8,7 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.health.EtcdLinks;
 import io.kumki.health.Readiness;
 import io.kumki.health.Report;
 import java.time.Duration;
@@ -57,6 +58,11 @@ public final class WaitCommand extends ClusterCommand {
             paramLabel = "SECONDS",
             description = "exit with 1 after this time; 0 checks once (default: 300)")
     private int timeoutSeconds = 300;
+
+    @Option(
+            names = "--ignore-etcd",
+            description = "call the cluster healthy even if one of etcd's servers is missing")
+    private boolean ignoreEtcd;
 
     @Override
     public Integer call() {
@@ -126,6 +132,16 @@ public final class WaitCommand extends ClusterCommand {
                         text -> cluster.allGroups() ? "group " + group + ": " + text : text);
             }
         }
-        return Optional.empty();
+        return condition == Readiness.healthy && member == null && !ignoreEtcd
+                ? etcdObstacle(cluster)
+                : Optional.empty();
+    }
+
+    private static Optional<String> etcdObstacle(ClusterAccess cluster) {
+        try {
+            return new EtcdLinks(cluster.await(cluster.store().checkHealth()).members()).obstacle();
+        } catch (CtlException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
     }
 }
