@@ -22,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The leader and postgresql2 are in the site a, postgresql1 is in b, and a witness in c. */
@@ -141,6 +142,29 @@ class SiteCommandsTest {
         assertRefused("wait --timeout 0", "the etcd server e3 doesn't answer");
         assertThat(List.of("--for leader", "--member postgresql1", "--ignore-etcd"))
                 .allMatch(option -> run("wait --timeout 0 " + option).exitCode() == 0);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "switchover --force, POST /switchover",
+        "failover --force --candidate postgresql1, POST /failover",
+        "restart --force, POST /restart",
+        "reload --force, POST /reload",
+        "reinit --force batman postgresql1, POST /reinitialize",
+        "pause, PATCH /config"
+    })
+    void a_refusal_fails_only_a_strict_command(String command, String request) {
+        apis.forEach(api -> api.answers(request, 503, "no"));
+
+        assertThat(run(command).exitCode()).isZero();
+        assertThat(run(command + " --strict").exitCode()).isEqualTo(1);
+    }
+
+    @Test
+    void a_strict_command_that_is_accepted_succeeds() {
+        apis.forEach(api -> api.answers("POST /reload", 202, ""));
+
+        assertThat(run("reload --force --strict").exitCode()).isZero();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.command.base.MembersCommand;
+import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.rest.ApiAnswer;
@@ -16,6 +17,7 @@ import java.util.OptionalLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Discards what was scheduled: restarts, or the switchover. */
@@ -31,19 +33,23 @@ public final class FlushCommand extends MembersCommand {
             description = "the last word says what to discard")
     private List<String> arguments = List.of();
 
+    @Mixin private final Strictness strictness = new Strictness();
+
     @Override
     public Integer call() {
         String what = arguments.getLast();
         List<String> words = arguments.subList(0, arguments.size() - 1);
-        return switch (what) {
-            case "restart" -> withChosen(words, (_, chosen) -> flushRestarts(chosen));
-            case "switchover" -> flushSwitchover(target(words).cluster());
-            default ->
-                    throw wrongUsage(
-                            "Invalid value for '[restart|switchover]': '"
-                                    + what
-                                    + "' is not one of 'restart', 'switchover'.");
-        };
+        int code =
+                switch (what) {
+                    case "restart" -> withChosen(words, (_, chosen) -> flushRestarts(chosen));
+                    case "switchover" -> flushSwitchover(target(words).cluster());
+                    default ->
+                            throw wrongUsage(
+                                    "Invalid value for '[restart|switchover]': '"
+                                            + what
+                                            + "' is not one of 'restart', 'switchover'.");
+                };
+        return strictness.exitCode(code);
     }
 
     private int flushRestarts(List<Member> chosen) {
@@ -56,10 +62,8 @@ public final class FlushCommand extends MembersCommand {
             print("No scheduled restart for member " + member.name());
             return;
         }
-        print(
-                deleted(
-                        member,
-                        session().api().send(member, "DELETE", "restart", null, MemberApi.QUICK)));
+        ApiAnswer answer = session().api().send(member, "DELETE", "restart", null, MemberApi.QUICK);
+        print(deleted(member, strictness.check(answer)));
     }
 
     static String deleted(Member member, ApiAnswer answer) {
@@ -105,6 +109,7 @@ public final class FlushCommand extends MembersCommand {
             ApiAnswer answer =
                     session().api().send(member, "DELETE", "switchover", null, MemberApi.QUICK);
             if (answer.status() == 200 || answer.status() == 404) {
+                strictness.check(answer);
                 print((answer.status() == 200 ? "Success: " : "Failed: ") + answer.body());
                 return true;
             }

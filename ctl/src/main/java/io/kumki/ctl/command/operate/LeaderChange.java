@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.doctor.LossWarnings;
@@ -30,6 +31,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -57,6 +59,8 @@ abstract class LeaderChange extends ClusterCommand {
 
     @Option(names = "--force", description = "don't ask for confirmation")
     boolean force;
+
+    @Mixin private final Strictness strictness = new Strictness();
 
     /** The request as far as it is known. */
     record Wish(
@@ -163,7 +167,7 @@ abstract class LeaderChange extends ClusterCommand {
                         .or(() -> chosen.flatMap(view::member))
                         .orElseThrow(() -> new CtlException("This cluster has no leader"));
         try (Progress _ = console().progress("Waiting for the " + action())) {
-            ApiAnswer answer = send(target, wish);
+            ApiAnswer answer = strictness.check(send(target, wish));
             report(cluster, answer);
             if (answer.status() >= 300 && wish.waitLimit().givesUp()) {
                 return FAILED;
@@ -175,6 +179,7 @@ abstract class LeaderChange extends ClusterCommand {
             }
         } catch (ApiUnreachableException e) {
             LOG.warn("{}", e.getMessage());
+            strictness.unconfirmed();
             print(now() + " Could not " + action() + " using Patroni api, falling back to DCS");
             WriteOutcome written =
                     cluster.write(
@@ -184,7 +189,7 @@ abstract class LeaderChange extends ClusterCommand {
             }
             printMembers(cluster, view);
         }
-        return DONE;
+        return strictness.exitCode(DONE);
     }
 
     private ApiAnswer send(Member target, Wish wish) throws ApiUnreachableException {

@@ -2,6 +2,7 @@ package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.command.base.AllGroups;
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.rest.ApiAnswer;
@@ -41,6 +42,7 @@ abstract class PauseSwitch extends ClusterCommand {
     private boolean wait;
 
     @Mixin private final AllGroups allGroups = new AllGroups();
+    @Mixin private final Strictness strictness = new Strictness();
 
     /** Whether the cluster is to be paused. */
     abstract boolean pausing();
@@ -56,12 +58,12 @@ abstract class PauseSwitch extends ClusterCommand {
                 throw new CtlException(
                         pausing() ? "Cluster is already paused" : "Cluster is not paused");
             }
-            ApiAnswer answer = sendToAnyone(view);
+            ApiAnswer answer = strictness.check(sendToAnyone(view));
             if (answer.status() != 200) {
                 print(
                         "Failed: %s cluster management status code=%d, (%s)"
                                 .formatted(verb(), answer.status(), answer.body()));
-                return DONE;
+                return strictness.exitCode(DONE);
             }
             if (wait) {
                 announceWait();

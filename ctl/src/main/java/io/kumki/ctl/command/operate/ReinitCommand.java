@@ -2,6 +2,7 @@ package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.command.base.ClusterCommand;
 import io.kumki.ctl.command.base.Selection;
+import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.explain.EventFeed;
@@ -25,6 +26,7 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -51,6 +53,8 @@ public final class ReinitCommand extends ClusterCommand {
 
     @Option(names = "--wait", description = "wait until it is done")
     private boolean wait;
+
+    @Mixin private final Strictness strictness = new Strictness();
 
     @Override
     public Integer call() {
@@ -84,7 +88,7 @@ public final class ReinitCommand extends ClusterCommand {
                     }
                 }
             }
-            return exitCode;
+            return strictness.exitCode(exitCode);
         }
     }
 
@@ -125,7 +129,7 @@ public final class ReinitCommand extends ClusterCommand {
                 && console().confirm("Do you want to cancel it and reinitialize anyway?")) {
             answer = request(member, true);
         }
-        return accepted(answer);
+        return accepted(strictness.check(answer));
     }
 
     private ApiAnswer request(Member member, boolean forced) throws ApiUnreachableException {

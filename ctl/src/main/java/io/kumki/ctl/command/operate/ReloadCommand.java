@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.command.base.MembersCommand;
+import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
@@ -8,6 +9,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Makes agents read their configuration files again. */
@@ -21,14 +23,19 @@ public final class ReloadCommand extends MembersCommand {
             description = "default: all members of the configured cluster")
     private List<String> words = List.of();
 
+    @Mixin private final Strictness strictness = new Strictness();
+
     @Override
     public Integer call() {
         return withChosen(
                 words,
                 (groups, chosen) -> {
                     confirm("reload", chosen);
-                    return sendToEach(
-                            chosen, "reload", member -> reload(member, groups.viewOf(member)));
+                    return strictness.exitCode(
+                            sendToEach(
+                                    chosen,
+                                    "reload",
+                                    member -> reload(member, groups.viewOf(member))));
                 });
     }
 
@@ -36,7 +43,7 @@ public final class ReloadCommand extends MembersCommand {
 
         ApiAnswer answer = session().api().send(member, "POST", "reload", null, MemberApi.QUICK);
         print(
-                switch (answer.status()) {
+                switch (strictness.check(answer).status()) {
                     case 200 -> "No changes to apply on member " + member.name();
                     case 202 ->
                             "Reload request received for member %s and will be processed within %d seconds"

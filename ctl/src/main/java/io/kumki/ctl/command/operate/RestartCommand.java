@@ -5,6 +5,7 @@ import io.kumki.ctl.command.base.MembersCommand;
 import io.kumki.ctl.command.base.PlannedChange;
 import io.kumki.ctl.command.base.ScheduledTime;
 import io.kumki.ctl.command.base.Selection;
+import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.doctor.LossWarnings;
@@ -82,7 +83,7 @@ public final class RestartCommand extends MembersCommand {
 
     @Mixin private final AllGroups allGroups = new AllGroups();
 
-    private boolean refused;
+    @Mixin private final Strictness strictness = new Strictness();
 
     @Override
     public Integer call() {
@@ -209,7 +210,9 @@ public final class RestartCommand extends MembersCommand {
         confirmRestart(chosen, time);
         Map<String, Object> body = body(chosen.stream().map(groups::viewOf).toList(), time);
         int code = sendToEach(chosen, "restart", member -> restart(member, body, time.isPresent()));
-        return refused && planned.limit().givesUp() ? FAILED : code;
+        return strictness.refused() && planned.limit().givesUp()
+                ? FAILED
+                : strictness.exitCode(code);
     }
 
     private void confirmRestart(List<Member> chosen, Optional<OffsetDateTime> time) {
@@ -282,7 +285,7 @@ public final class RestartCommand extends MembersCommand {
                 print(FlushCommand.deleted(member, deleted));
             }
             ApiAnswer answer = api.send(member, "POST", "restart", body, MemberApi.WORK);
-            refused |= answer.status() >= 300;
+            strictness.check(answer);
             print(
                     switch (answer.status()) {
                         case 200 -> "Success: restart on member " + member.name();
