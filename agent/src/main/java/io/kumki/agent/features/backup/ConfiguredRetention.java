@@ -22,7 +22,9 @@ record ConfiguredRetention(PgBackRest tool) {
 
         Retention own = of("backup").and(of("expire"));
         return own.with(tool.settings(), !own.isSet())
-                .raisedFor(CountedBackups.of(tool.info()))
+                .raisedFor(
+                        CountedBackups.of(
+                                tool.info(), tool.settings().hour(), tool.settings().full().days()))
                 .options();
     }
 

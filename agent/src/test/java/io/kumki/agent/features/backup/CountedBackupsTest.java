@@ -43,8 +43,32 @@ class CountedBackupsTest {
                                 .put("id", id - '0'));
         Retention two = new Retention(new TreeMap<>(Map.of("full", "2", "full-type", type)));
 
-        assertThat(two.raisedFor(CountedBackups.of(stanza)).options())
+        assertThat(two.raisedFor(CountedBackups.of(stanza, 0, 0)).options())
                 .as(name)
                 .contains("--repo1-retention-full=" + kept);
+    }
+
+    /**
+     * Full backups are due every seventh day at 01:00. The list has the hours at which they began.
+     */
+    @ParameterizedTest
+    @CsvSource({
+        "the schedule, 1 169 337, 2",
+        "a late one, 1 192 337, 2",
+        "two requests, 1 169 200 201, 4",
+        "a week after them, 1 169 200 201 361, 2",
+        "a script, 1 2 3 4 5 6 7 8 9, 7"
+    })
+    void requestedFullBackupsPushNoneOut(String name, String hours, int kept) {
+        ObjectNode stanza = new ObjectMapper().createObjectNode();
+        for (String hour : hours.split(" ", -1)) {
+            stanza.withArrayProperty("backup")
+                    .addObject()
+                    .put("type", "full")
+                    .putObject("timestamp")
+                    .put("start", Long.parseLong(hour) * 3600);
+        }
+
+        assertThat(CountedBackups.of(stanza, 1, 7).toKeep(2, "full")).as(name).isEqualTo(kept);
     }
 }
