@@ -255,7 +255,7 @@ public final class ConfigFiles {
         StringBuilder text = new StringBuilder(HEADER);
         // the last value counts, so the included file overrides these
         text.append(GeneratedConf.lines(installation.config().defaults()));
-        text.append(GeneratedConf.lines(CitusPlugin.defaults(installation, before)));
+        text.append(GeneratedConf.lines(PluginList.defaults(installation, before)));
         include()
                 .ifPresent(file ->
                         text.append("include ").append(GeneratedConf.quoted(file)).append('\n'));

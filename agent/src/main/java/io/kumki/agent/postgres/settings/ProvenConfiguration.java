@@ -65,8 +65,9 @@ public record ProvenConfiguration(
         }
         last.keySet().removeAll(RecoverySettings.NAMES);
         last.remove("include");
-        if (!failed.containsKey(CitusPlugin.LIST)) {
-            last.remove(CitusPlugin.LIST, CitusPlugin.WITH_CITUS);
+        if (!failed.containsKey(PluginList.LIST)
+                && PluginList.isDefault(last.getOrDefault(PluginList.LIST, ""))) {
+            last.remove(PluginList.LIST);
         }
         last.entrySet().removeAll(installation.config().defaults().entrySet());
         SortedMap<String, String> parameters = new TreeMap<>(failed);

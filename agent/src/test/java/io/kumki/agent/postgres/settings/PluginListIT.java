@@ -4,14 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.NewestPrograms;
 import io.kumki.agent.postgres.ServerFixture;
+import io.kumki.agent.postgres.programs.Cancellation;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class CitusPluginIT {
+class PluginListIT {
     private static final Map<String, String> CITUS =
             Map.of("shared_preload_libraries", "citus,pg_cron");
 
@@ -45,16 +47,34 @@ class CitusPluginIT {
                         .bootstrapped()) {
             ServerSetup installation = new ServerSetup(running.config(CITUS));
 
-            assertThat(CitusPlugin.defaults(installation, Map.of())).isEmpty();
-            assertThat(
-                            CitusPlugin.defaults(
-                                    installation, Map.of(CitusPlugin.LIST, CitusPlugin.WITH_CITUS)))
+            assertThat(PluginList.defaults(installation, Map.of())).isEmpty();
+            assertThat(PluginList.defaults(installation, Map.of(PluginList.LIST, "pgoutput")))
                     .isNotEmpty();
         }
     }
 
+    @Test
+    void aRestartAllowsAnInstalledPlugin() throws Exception {
+        NewestPrograms.assumePresent();
+        try (ServerFixture running =
+                new ServerFixture(
+                                directory,
+                                "a",
+                                Map.of("dynamic_library_path", "$libdir:" + directory),
+                                Optional.of(NewestPrograms.BIN))
+                        .bootstrapped()) {
+            Files.createFile(directory.resolve("wal2json.so"));
+
+            ServerFixture.expectDone(
+                    running.server.restart(Duration.ofMinutes(1), new Cancellation()));
+
+            assertThat(running.query("SHOW output_plugin_libraries"))
+                    .isEqualTo("pgoutput, test_decoding, wal2json");
+        }
+    }
+
     private Map<String, String> defaults(Map<String, String> parameters, Path programs) {
-        return CitusPlugin.defaults(
+        return PluginList.defaults(
                 new ServerSetup(
                         new ServerFixture(directory, "a", parameters, Optional.of(programs))
                                 .config),
