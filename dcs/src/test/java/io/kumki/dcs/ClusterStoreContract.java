@@ -489,7 +489,7 @@ public abstract class ClusterStoreContract {
         long lease = lease(other).leaseId();
         applied(other.putMember(Member.nameOnly(B), lease));
         applied(other.putMember(Member.nameOnly(B), lease));
-        applied(other.beginBootstrap());
+        applied(other.putInitialize("7300000000000000001", true));
 
         await(Duration.ofSeconds(10), () -> changes.contains(Change.INITIALIZE));
         assertThat(changes).containsExactly(Change.MEMBER, Change.OTHER, Change.INITIALIZE);

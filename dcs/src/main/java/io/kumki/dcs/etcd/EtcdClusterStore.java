@@ -60,6 +60,7 @@ public final class EtcdClusterStore extends KeyValueStore {
     private final ClusterWatch watch;
     private final Discovery discovery;
     private final EtcdInspection inspection;
+    private final BootstrapClaim claim;
     private final HostChange hostChange;
     private long readRevision;
     private volatile String endpointInUse;
@@ -86,6 +87,7 @@ public final class EtcdClusterStore extends KeyValueStore {
                 new EtcdCalls(vertx, context, endpoints, tokens, nanoClock, this::suspectWatchOn);
         this.inspection =
                 new EtcdInspection(path, context, calls, endpoints, tokens, channels, nanoClock);
+        this.claim = new BootstrapClaim(path, this::perform);
         this.leases = new Leases(calls);
         this.reads = new Reads(path.prefix());
         this.writes = new Writes(calls);
@@ -211,7 +213,12 @@ public final class EtcdClusterStore extends KeyValueStore {
 
     @Override
     public Future<ClusterView> read() {
-        return onContext(() -> readView().recover(this::unavailable));
+        return onContext(() -> readView().compose(claim::settle).recover(this::unavailable));
+    }
+
+    @Override
+    public Future<WriteOutcome> beginBootstrap() {
+        return onContext(claim::make);
     }
 
     private Future<ClusterView> readView() {

@@ -141,7 +141,7 @@ abstract class KeyValueStore implements OperatorStore {
 
     @Override
     public Future<WriteOutcome> cancelBootstrap() {
-        return perform(Write.delete(path, "initialize"));
+        return perform(Write.delete(path, "initialize").andDelete(path.key(BootstrapClaim.WRITER)));
     }
 
     @Override
@@ -154,7 +154,8 @@ abstract class KeyValueStore implements OperatorStore {
                                 systemIdentifier,
                                 0,
                                 kv -> kv.getValue().equals(EtcdApi.bytes(systemIdentifier)))
-                        : Write.put(path, "initialize", systemIdentifier, 0));
+                        : Write.put(path, "initialize", systemIdentifier, 0)
+                                .andDelete(path.key(BootstrapClaim.WRITER)));
     }
 
     @Override

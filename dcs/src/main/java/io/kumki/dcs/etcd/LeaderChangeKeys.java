@@ -14,7 +14,7 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The keys below {@code why/}. They are for people: no decision depends on them. */
+/** The keys below {@code why/}. These are for people: no decision depends on them. */
 final class LeaderChangeKeys {
 
     static final String PREFIX = "why/";

@@ -100,6 +100,16 @@ record Write(
                 Optional::isEmpty);
     }
 
+    /** Deletes a key that must have this value. */
+    static Write deleteWithValue(ClusterPath path, String key, String value) {
+        return guarded(
+                path,
+                key,
+                valueIs(path.key(key), value),
+                deleteOp(path.key(key)),
+                Optional::isEmpty);
+    }
+
     /** Deletes a key whatever it holds. */
     static Write delete(ClusterPath path, String key) {
         return new Write(

@@ -190,14 +190,26 @@ class EtcdFaultsIT {
     }
 
     @Test
-    void a_lost_answer_to_the_bootstrap_race_stays_unknown() {
+    void a_claim_to_bootstrap_whose_answer_was_lost_is_taken_back() {
         try (UnreliableProxy proxy = new UnreliableProxy(etcd.endpoint(0))) {
             EtcdClusterStore store = open(Timing.DEFAULT, proxy.endpoint(), etcd.endpoint(0));
+            EtcdClusterStore other = open(Timing.DEFAULT, etcd.endpoint(0));
             StoreTests.await(store.read());
             proxy.loseAnswers(true);
 
             assertThat(StoreTests.await(store.beginBootstrap()))
                     .isInstanceOf(WriteOutcome.Unknown.class);
+            assertThat(StoreTests.await(other.read()).initialize()).contains("");
+            StoreTests.await(store.read());
+
+            // it takes back neither another member's claim nor a confirmed one
+            for (EtcdClusterStore winner : List.of(other, store)) {
+                assertThat(StoreTests.await(winner.beginBootstrap()))
+                        .isInstanceOf(WriteOutcome.Applied.class);
+                StoreTests.await(store.read());
+                assertThat(StoreTests.await(other.read()).initialize()).contains("");
+                StoreTests.await(winner.cancelBootstrap());
+            }
         }
     }
 
