@@ -109,7 +109,7 @@ public final class ResumeRules {
     }
 
     /** The cluster begins with this data, so no other member can have later commits. */
-    private static boolean isAdopted(Situation s) {
+    public static boolean isAdopted(Situation s) {
         return s.self().newcomer()
                 && s.cluster().config().isEmpty()
                 && s.cluster().status().equals(ClusterStatus.NONE);

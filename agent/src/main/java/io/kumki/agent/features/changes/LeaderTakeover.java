@@ -10,6 +10,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.SyncState;
+import io.kumki.ha.election.ResumeRules;
 import io.kumki.ha.model.DamagedWal;
 import io.kumki.ha.model.ElectionMemory;
 import io.kumki.ha.model.Situation;
@@ -122,6 +123,9 @@ record LeaderTakeover(Situation election, Optional<Leadership.Held> former, bool
                     + resignation.get().reason()
                     + ")";
         }
+        if (adopts()) {
+            return "the cluster began with this existing server";
+        }
         if (former.isEmpty()) {
             return "the cluster had no leader when the agent of " + election.me() + " started";
         }
@@ -141,6 +145,10 @@ record LeaderTakeover(Situation election, Optional<Leadership.Held> former, bool
                         + election.settings().timing().ttl().toSeconds()
                         + " s)"
                 : "the leader key of " + from + " was released or deleted";
+    }
+
+    private boolean adopts() {
+        return former.isEmpty() && ResumeRules.isAdopted(election);
     }
 
     private boolean undoesUpgrade() {
@@ -196,7 +204,7 @@ record LeaderTakeover(Situation election, Optional<Leadership.Held> former, bool
         if (lacked.isPresent()) {
             return lacked.get();
         }
-        return former.filter(term -> term.holder().equals(election.me())).isPresent()
+        return adopts() || former.filter(term -> term.holder().equals(election.me())).isPresent()
                 ? "it continued with its own data"
                 : "no WAL is known to be missing, but the last commits may be lost";
     }

@@ -142,6 +142,13 @@ class LeaderChangeRecorderTest {
     }
 
     @Test
+    void anAdoptionLosesNothing() {
+        assertThat(wins(lost().neverLed().newcomer()))
+                .containsExactly(
+                        "the cluster began with this existing server; it continued with its own data");
+    }
+
+    @Test
     void aFailedPromotionDoesNotHideTheCause() {
         decide(recorder, standby());
         decide(recorder, lost().held("n3"));
