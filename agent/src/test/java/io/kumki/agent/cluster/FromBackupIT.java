@@ -55,6 +55,7 @@ class FromBackupIT {
     private Instant afterFirst = Instant.MIN;
     private Instant afterSecond = Instant.MIN;
     private String thirdSegment = "";
+    private TestNode patient;
 
     @BeforeAll
     void fillTheRepository() throws Exception {
@@ -103,11 +104,23 @@ class FromBackupIT {
         thirdSegment = TestRepository.archive(source, "INSERT INTO public.orders VALUES (3)");
         TestRepository.archive(source, "INSERT INTO public.orders VALUES (4)");
         source.stop();
+        startWithoutRepository();
+    }
+
+    /** Its first wait of 30 s passes during the other tests. */
+    private void startWithoutRepository() throws IOException {
+        patient = node("patient");
+        edit(patient.config(), "backup: {", "backup: {stanza: it, ");
+        Files.createFile(cluster.home().resolve("unreadable"));
+        edit(patient.dir.resolve("pgbackrest.conf"), "/repo\n", "/unreadable\n");
+        patient.start();
     }
 
     @AfterEach
     void stopAgents() {
-        cluster.nodes.stream().filter(TestNode::agentLives).forEach(TestNode::stop);
+        cluster.nodes.stream()
+                .filter(node -> node.agentLives() && !node.equals(patient))
+                .forEach(TestNode::stop);
     }
 
     @AfterAll
@@ -173,6 +186,20 @@ class FromBackupIT {
     }
 
     @Test
+    @Order(3)
+    void anUnreadableRepositoryGivesNoEmptyDatabase() throws Exception {
+        Await.until(
+                "the wait",
+                LIMIT,
+                () -> patient.logText().contains("no empty database is created yet"),
+                patient::logTail);
+
+        edit(patient.dir.resolve("pgbackrest.conf"), "/unreadable\n", "/repo\n");
+
+        assertThat(awaitRefusal(patient)).contains("holds the backups of another database");
+    }
+
+    @Test
     @Order(1)
     void aGapNeedsTheOperatorsConsent() throws Exception {
         Path segment =
@@ -212,7 +239,7 @@ class FromBackupIT {
 
     @Test
     @Order(2)
-    void aRecoveryToATimeCanBeCorrected() throws Exception {
+    void aRecoveryToATimeCanBeCorrectedAndUsesItOnce() throws Exception {
         assertThat(refusal(node("late", RECOVERY, "time: 2999-01-01 00:00:00+00")))
                 .containsPattern("ends before the target|Choose an earlier target");
 
@@ -227,6 +254,19 @@ class FromBackupIT {
         TestNode right = node("right", RECOVERY, "restore_point: " + afterSecond, "timeline: 1");
         assertThat(rowsAfterStart(right)).isEqualTo("1,2");
         assertThat(right.query("SELECT timeline_id FROM pg_control_checkpoint()")).isEqualTo("3");
+
+        // the target stays in the file, and all machines are lost again
+        TestRepository.awaitBackups(right, 4);
+        TestRepository.archive(right, "INSERT INTO public.orders VALUES (5)");
+        right.stop();
+        assertThat(
+                        rowsAfterStart(
+                                node(
+                                        "again",
+                                        RECOVERY,
+                                        "restore_point: " + afterSecond,
+                                        "timeline: 1")))
+                .isEqualTo("1,2,5");
     }
 
     /** The only member of a cluster with that name. */

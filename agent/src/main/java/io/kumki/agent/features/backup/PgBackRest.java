@@ -213,13 +213,16 @@ public record PgBackRest(
     }
 
     /** The names in one directory of an entry of the stanza's list {@code archive}. */
-    List<String> archivedFiles(JsonNode archive, String directory) throws IOException {
+    public List<String> archivedFiles(JsonNode archive, String directory) throws IOException {
         return longOutput(
                         "repo-ls",
                         "--repo=" + archive.at("/database/repo-key").asInt(1),
-                        "archive/%s/%s/%s"
-                                .formatted(
-                                        settings.stanza(), archive.path("id").asText(), directory))
+                        Path.of(
+                                        "archive",
+                                        settings.stanza(),
+                                        archive.path("id").asText(),
+                                        directory)
+                                .toString())
                 .lines()
                 .toList();
     }

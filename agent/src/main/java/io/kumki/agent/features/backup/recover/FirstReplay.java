@@ -22,7 +22,6 @@ import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.files.ForeignText;
 import io.kumki.dcs.cluster.LenientValues;
-import io.kumki.dcs.cluster.TimelineHistory;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -120,7 +119,7 @@ record FirstReplay(
         Path history = HistoryFile.file(data, timeline);
         AtomicFiles.replace(
                 history,
-                ForeignText.read(history).stripTrailing() + TimelineHistory.FROM_BACKUP + "\n",
+                ForeignText.read(history).stripTrailing() + UsedTarget.mark(from) + "\n",
                 AtomicFiles.Access.in(data));
         return catalog.verdict(lastCommit);
     }

@@ -50,23 +50,34 @@ public record MemberRepository(
 
     @Override
     public Optional<String> refusesInitdb(Cancellation cancellation) throws InterruptedException {
-        Optional<BackupSettings> own = node.get().backup();
-        return own.isEmpty()
-                ? Optional.empty()
-                : new OwnStanza(own.get(), postgres.get(), OwnStanza.LIMIT)
-                        .refusesInitdb(cancellation);
+        while (!cancellation.cancelled()) {
+            Optional<BackupSettings> own = node.get().backup();
+            try {
+                return own.isEmpty()
+                        ? Optional.empty()
+                        : new OwnStanza(own.get(), postgres.get(), OwnStanza.LIMIT)
+                                .refusesInitdb(cancellation);
+            } catch (IOException e) {
+                LOG.atError()
+                        .addKeyValue("error", e.getMessage())
+                        .log(
+                                "the repository can't be read and may hold this cluster's backups, so no empty database is created yet; repair it, or set backup.enabled to false");
+            }
+        }
+        return Optional.of("the wait for the backup repository was cancelled");
     }
 
     @Override
-    public PostgresConfig restore(FromBackup from, Path data, Cancellation cancellation)
+    public PostgresConfig restore(FromBackup configured, Path data, Cancellation cancellation)
             throws IOException, SQLException, InterruptedException {
+        PgBackRest tool = new PgBackRest(configured.source(), postgres.get(), cancellation);
+        FromBackup from = UsedTarget.dropFrom(configured, tool);
         NodeConfig member = node.get();
         boolean othersRun = member.citus().isPresent() && otherGroupsRun(member.citus().get());
         FirstReplay.requirePossible(from, member.citus(), othersRun);
         if (from.isClone()) {
             requireOwnArchive(member.backup(), cancellation);
         }
-        PgBackRest tool = new PgBackRest(from.source(), postgres.get(), cancellation);
         RecoveryPlan plan = RecoveryPlan.of(from, tool);
         RestoredFiles files = new RestoredFiles(data);
         Optional<Path> wal = RestoredFiles.emptyWalDirectory(member.bootstrap());

@@ -35,24 +35,16 @@ record OwnStanza(BackupSettings settings, PostgresConfig postgres, Duration limi
     private static final Pattern HAS_FILES =
             Pattern.compile("CryptoError|FormatError|ChecksumError");
 
-    Optional<String> refusesInitdb(Cancellation cancellation) throws InterruptedException {
-        try {
-            return content(cancellation)
-                    .map(found ->
-                            "initdb was not run, because "
-                                    + found
-                                    + ". To bring that database back, set bootstrap.from_backup.mode: recovery (FROM_BACKUP_MODE in the image, fromBackup.mode in the chart). To begin with an empty one, choose another backup.stanza or repository path. See docs/tasks/recover.md");
-        } catch (IOException e) {
-            if (cancellation.cancelled()) {
-                return Optional.of("the wait for the backup repository was cancelled");
-            }
-            LOG.atWarn()
-                    .addKeyValue("stanza", settings.stanza())
-                    .addKeyValue("error", e.getMessage())
-                    .log(
-                            "the repository can't be read, so an empty database is created without a look at its backups; if you expected your data, see docs/tasks/recover.md");
-            return Optional.empty();
-        }
+    /**
+     * @throws IOException if the repository stays unreadable
+     */
+    Optional<String> refusesInitdb(Cancellation cancellation)
+            throws IOException, InterruptedException {
+        return content(cancellation)
+                .map(found ->
+                        "initdb was not run, because "
+                                + found
+                                + ". To bring that database back, set bootstrap.from_backup.mode: recovery (FROM_BACKUP_MODE in the image, fromBackup.mode in the chart). To begin with an empty one, choose another backup.stanza or repository path. See docs/tasks/recover.md");
     }
 
     /** Two names can lead to one repository, so only its content shows that it isn't the source. */
@@ -104,7 +96,7 @@ record OwnStanza(BackupSettings settings, PostgresConfig postgres, Duration limi
         if (HAS_FILES.matcher(cause).find()) {
             return Optional.of(name + " exists, and can't be read (" + cause + ")");
         }
-        if (stanza.findValues("code").stream().anyMatch(code -> code.asInt() == UNREADABLE)) {
+        if (stanza.path("repo").valueStream().anyMatch(OwnStanza::isUnreadable)) {
             throw new IOException("pgbackrest info reports: " + cause);
         }
         if (!stanza.path("db").isEmpty()) {
@@ -114,5 +106,11 @@ record OwnStanza(BackupSettings settings, PostgresConfig postgres, Duration limi
                             "the stanza has no backup, but was created for an earlier database; if archiving fails, remove it with pgbackrest stanza-delete");
         }
         return Optional.empty();
+    }
+
+    /** Like a missing directory, a missing bucket holds no backups. */
+    private static boolean isUnreadable(JsonNode repository) {
+        return repository.at("/status/code").asInt() == UNREADABLE
+                && !PgBackRest.cause(repository).contains("HTTP request failed with 404");
     }
 }

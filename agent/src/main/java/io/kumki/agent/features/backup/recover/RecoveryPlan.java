@@ -123,7 +123,7 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
                         new IOException("the stanza has no backup any more; see pgbackrest info"));
     }
 
-    private static JsonNode longestArchive(JsonNode stanza) throws IOException {
+    static JsonNode longestArchive(JsonNode stanza) throws IOException {
         JsonNode system = database(stanza).path("system-id");
         List<JsonNode> same =
                 stanza.path("db")

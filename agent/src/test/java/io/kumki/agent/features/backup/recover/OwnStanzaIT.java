@@ -29,14 +29,15 @@ class OwnStanzaIT {
     }
 
     @Test
-    void aRepositoryThatHangsOnlyDelaysInitdbButStopsAClone() throws Exception {
+    void aRepositoryThatHangsAllowsNeitherInitdbNorAClone() throws Exception {
         Path info =
                 Files.createDirectories(directory.resolve("repo/backup/shop"))
                         .resolve("backup.info");
         assertThat(new ProcessBuilder("mkfifo", info.toString()).start().waitFor()).isZero();
         OwnStanza stanza = stanza(Duration.ofSeconds(1));
 
-        assertThat(stanza.refusesInitdb(new Cancellation())).isEmpty();
+        assertThatThrownBy(() -> stanza.refusesInitdb(new Cancellation()))
+                .hasMessageContaining("didn't answer within 1 s");
         assertThatThrownBy(() -> stanza.requireFreeForClone(new Cancellation()))
                 .hasMessageContaining("didn't answer within 1 s");
     }
