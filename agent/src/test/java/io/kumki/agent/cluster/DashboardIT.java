@@ -45,6 +45,7 @@ class DashboardIT {
                 standby = cluster.others(leader).getFirst();
                 browser.open(leader.url("/ui"));
                 showsBothMembers();
+                showsAWitness();
                 textStaysText();
                 fitsAPhone();
                 switchesOverByKeyboard();
@@ -67,6 +68,20 @@ class DashboardIT {
                                         + PASSWORD
                                         + "'}\n"));
         node.start();
+    }
+
+    /** All servers of this test share one host, so the page gets a verdict of another cluster. */
+    private void showsAWitness() {
+        String script =
+                """
+                return import('./ui/members.js').then((table) => {
+                  table.renderMembers({members: []}, null, {witnesses: [{site: 'c', state: 'unreachable'}]});
+                  return document.getElementById('members').textContent;
+                })
+                """;
+        assertThat(browser.run(script).asText())
+                .containsSubsequence("Site c", "Witness", "no answer");
+        awaitText("members", "streaming");
     }
 
     private void showsBothMembers() {

@@ -141,7 +141,8 @@ public final class WaitCommand extends ClusterCommand {
         try {
             return new EtcdLinks(cluster.await(cluster.store().checkHealth()).members()).obstacle();
         } catch (CtlException e) {
-            return Optional.of(String.valueOf(e.getMessage()));
+            return Optional.of(
+                    "etcd's servers can't be listed (--ignore-etcd skips that): " + e.getMessage());
         }
     }
 }
