@@ -180,6 +180,12 @@ class ConfigurationIT {
         await().untilAsserted(() -> assertThat(pg.query("SHOW work_mem")).isEqualTo("6MB"));
         assertThat(pg.query("SHOW synchronous_standby_names")).isEqualTo("2 (\"pg-2\",\"pg-3\")");
 
+        // on an idle primary, only this commit shows whether a removed standby's stream works
+        String nextId = "SELECT txid_snapshot_xmax(txid_current_snapshot())";
+        String before = pg.query(nextId);
+        expectDone(another.setSynchronousStandbyNames(Optional.of("")));
+        assertThat(pg.query(nextId)).isNotEqualTo(before);
+
         expectDone(another.setSynchronousStandbyNames(Optional.empty()));
         await().untilAsserted(
                         () -> assertThat(pg.query("SHOW synchronous_standby_names")).isEmpty());

@@ -12,7 +12,6 @@ import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.SyncSilence;
 import io.kumki.ha.sync.SyncStandbys.Candidate;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -25,9 +24,6 @@ import java.util.stream.Stream;
  */
 public final class SyncChoice {
 
-    /** A stream that works has advanced within this time. */
-    private static final Duration STREAM_STANDS = Duration.ofMillis(200);
-
     private SyncChoice() {}
 
     /** What the server should demand. */
@@ -38,7 +34,7 @@ public final class SyncChoice {
                         : SyncDemand.Kind.FIRST;
         List<Candidate> eligible =
                 s.settings().synchronousNodeCount() > 0
-                        ? SyncStandbys.eligible(s, primary)
+                        ? withoutLateNewcomers(s, primary, SyncStandbys.eligible(s, primary))
                         : List.of();
         SyncDemand demand =
                 SiteChoice.of(s)
@@ -61,6 +57,30 @@ public final class SyncChoice {
                 || request.leader().isPresent()
                         && s.synchronousMode() == SynchronousMode.QUORUM
                         && SiteChoice.of(s).isPresent();
+    }
+
+    /**
+     * While commits flow, a standby whose stream has stood still joins only once it has caught up.
+     * An open port proves nothing, because an old connection can sleep in TCP's back-off long after
+     * a link has returned. Any standby may replace a lost one, so that the primary doesn't commit
+     * alone.
+     */
+    private static List<Candidate> withoutLateNewcomers(
+            Situation s, Answer.Primary primary, List<Candidate> eligible) {
+        SyncDemand demand = SyncStandbys.inForce(s, primary);
+        SyncSilence silence = s.memory().sync().progress().silence();
+        long confirming =
+                answering(s, eligible).stream()
+                        .filter(one -> demand.names(one.member().name()))
+                        .filter(one -> !silence.silent(one.sender(), s.nowNanos()))
+                        .count();
+        if (demand.wildcard() || confirming < demand.count()) {
+            return eligible;
+        }
+        return eligible.stream()
+                .filter(one ->
+                        demand.names(one.member().name()) || !silence.hasBacklog(one.sender()))
+                .toList();
     }
 
     private static SyncDemand anywhere(
@@ -173,7 +193,7 @@ public final class SyncChoice {
                         answering.contains(one)
                                 || demand.names(one.member().name())
                                         && !silence.behindFor(
-                                                STREAM_STANDS, one.sender(), s.nowNanos())
+                                                SyncSilence.STANDS, one.sender(), s.nowNanos())
                                         && !FastFailover.mayActAlone(
                                                 s.cluster(), s.settings(), one.member().name()))
                 .toList();

@@ -10,6 +10,8 @@ import io.kumki.ha.model.Confirmation;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.Sender;
+import io.kumki.ha.model.Memory;
+import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.SyncMemory;
 import io.kumki.ha.model.SyncSilence;
 import java.time.Duration;
@@ -26,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** For whom commits shall wait: n1 leads at 1000, n2 and n3 stream through their slots. */
@@ -255,6 +258,66 @@ class SyncStandbysTest {
         assertThat(other.look(behind, 6 * second).silent(n2, 6 * second)).isFalse();
     }
 
+    @ParameterizedTest
+    @CsvSource({"on, FLUSHED, n2", "on, REPLAYED, n2", "quorum, FLUSHED, ANY 1 (n2)"})
+    void aStandbyWhoseStreamStoodJoinsOnceItHasCaughtUp(
+            String mode, Confirmation confirmation, String demand) {
+        Looks looks = new Looks(mode, confirmation, "");
+        looks.wanted(0, 100, 1000);
+
+        assertThat(looks.wanted(40, 100, 2000)).as("it stands").isEmpty();
+        assertThat(looks.wanted(41, 1500, 2100)).as("it catches up").isEmpty();
+        assertThat(looks.wanted(42, 2100, 2200)).isEqualTo(demand);
+    }
+
+    @Test
+    void aStandbyThatAdvancesButStaysBehindJoinsAfterHalfAMinute() {
+        Looks looks = new Looks("on", Confirmation.FLUSHED, "");
+        looks.wanted(0, 100, 1000);
+        looks.wanted(1, 100, 2000);
+
+        assertThat(looks.wanted(30, 200, 3000)).isEmpty();
+        assertThat(looks.wanted(31, 300, 4000)).isEqualTo("n2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"n2", "n3"})
+    void aStreamThatStandsNeverMakesThePrimaryCommitAlone(String inForce) {
+        Looks looks = new Looks("on", Confirmation.FLUSHED, inForce);
+        looks.wanted(0, 100, 1000);
+
+        assertThat(looks.wanted(1, 100, 2000)).isEqualTo("n2");
+    }
+
+    /** Successive turns of a leader to which only n2 is connected. */
+    private static final class Looks {
+        private final Situations leader;
+        private final LocalServer.SyncSetting setting;
+
+        Looks(String mode, Confirmation confirmation, String inForce) {
+            leader = Situations.leader().set("synchronous_mode", mode);
+            setting = new LocalServer.SyncSetting(inForce, false, confirmation, false);
+        }
+
+        String wanted(int second, long standbyAt, long primaryAt) {
+            var info =
+                    new LocalServer.ServerInfo(
+                            "started",
+                            150004,
+                            List.of(n2().at(standbyAt).build()),
+                            setting,
+                            "",
+                            Optional.empty());
+            var primary = new Answer.Primary(info, 2, new Lsn(primaryAt), List.of());
+            Situation s =
+                    leader.at(Situations.NOW + Duration.ofSeconds(second).toNanos())
+                            .answers(primary)
+                            .get();
+            Memory memory = SyncPlan.next(s, primary).memory();
+            return SyncChoice.wanted(leader.memory(_ -> memory).get(), primary).text();
+        }
+    }
+
     private static Arguments row(
             String name,
             UnaryOperator<Situations> setting,
@@ -282,7 +345,7 @@ class SyncStandbysTest {
                     SortedMap<String, SyncSilence.Heard> heard =
                             new TreeMap<>(m.sync().progress().silence().heard());
                     long since = Situations.NOW - Duration.ofSeconds(seconds).toNanos();
-                    heard.put(member, new SyncSilence.Heard(new Lsn(900), since));
+                    heard.put(member, new SyncSilence.Heard(new Lsn(900), since, Optional.empty()));
                     return m.inSync(it ->
                             it.withProgress(
                                     new SyncMemory.Sync(

@@ -160,8 +160,17 @@ public final class ServerConfiguration {
                             + names.get()
                             + "; is it set on its command line?");
         }
-        if (server.isPresent() && changed && !names.orElse("").isEmpty()) {
-            wakeWaitingCommits(server.get());
+        if (server.isPresent()
+                && changed
+                && names.isPresent()
+                && !DataDirectories.standbySignal(installation.dataDir())) {
+            LOG.atInfo()
+                    .addKeyValue(ConfigFiles.SYNC_NAMES, names.get())
+                    .log(
+                            names.get().isEmpty()
+                                    ? "there is no synchronous standby, so the primary commits alone"
+                                    : "the synchronous standbys have changed");
+            writeCommitRecord(server.get());
         }
         return new OperationResult.Done(
                 ConfigFiles.SYNC_NAMES + " = " + names.orElse("as configured"));
@@ -169,17 +178,13 @@ public final class ServerConfiguration {
 
     /**
      * PostgreSQL releases waiting commits only when a standby reports. One that has everything does
-     * that every ten seconds, so a commit record gives it a reason.
+     * that every ten seconds, so a commit record gives it a reason. On an idle primary, that record
+     * also shows whether the stream to a removed standby works.
      */
-    private void wakeWaitingCommits(ProcessIdentity server) {
+    private void writeCommitRecord(ProcessIdentity server) {
         try {
             heartbeat.ask(
-                    server,
-                    WAIT,
-                    connection ->
-                            Sql.textRows(
-                                    connection,
-                                    "SELECT txid_current() WHERE EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"));
+                    server, WAIT, connection -> Sql.textRows(connection, "SELECT txid_current()"));
         } catch (SQLException e) {
             LOG.atWarn()
                     .addKeyValue("error", e.getMessage())
