@@ -243,7 +243,8 @@ public record Probes(
     }
 
     private boolean primary() {
-        return leadsAsPrimary() && node.condition().stall().isEmpty();
+        boolean awaitsPromotion = role(ServerRole.REPLICA) || role(ServerRole.STANDBY_LEADER);
+        return leadsAsPrimary() && !awaitsPromotion && node.condition().stall().isEmpty();
     }
 
     /** A primary that can't commit may still serve reads. */

@@ -96,6 +96,13 @@ class ProbesTest {
                         with(leader(), server("starting", "primary", none())),
                         WRITES + SYNC_LEADER + "/liveness /readiness"),
                 argumentSet(
+                        "leader before its promotion",
+                        with(leader(), standby().server()),
+                        "/leader /replica /read-only /async /asynchronous "
+                                + SYNC_LEADER
+                                + UP
+                                + "/readiness"),
+                argumentSet(
                         "primary without the lock",
                         with(leader(), NodeSnapshot.Leadership.NONE),
                         UP),
