@@ -258,7 +258,7 @@ final class LocalPooler {
         problems.list(
                 "the pooler is closed, so that clients try another member",
                 toPrimary.state() == Route.State.CUT_OFF
-                        ? List.of("neither etcd nor a primary answers; check this member's network")
+                        ? List.of("it can't reach a primary; check this member's network")
                         : List.of());
         return Future.join(
                         primaryPort.reach(

@@ -12,6 +12,7 @@ final class PoolerRoutes {
 
     private final Serving serving;
     private final PrimarySearch search;
+    private final BrokenLink brokenLink = new BrokenLink();
     private String localRole = "";
     private int renewals;
     private long connectedNanos;
@@ -23,6 +24,7 @@ final class PoolerRoutes {
     }
 
     void observe(Situation s) {
+        brokenLink.observe(s);
         if (s.server().answer().isPresent()) {
             localRole = s.server().primary() ? "primary " + s.timeline() : "standby";
         }
@@ -42,8 +44,8 @@ final class PoolerRoutes {
     }
 
     /**
-     * If etcd or all members answer, no other pooler has a better target. So the port stays open,
-     * and clients can still read.
+     * Without a {@link BrokenLink}, if etcd or all members answer, no other pooler has a better
+     * target. So the port stays open, and clients can still read.
      */
     Route toPrimary(Situation s, Optional<Target> target, long nowNanos) {
         if (!s.etcdSilent() || s.leads() || s.paused() || !search.incomplete()) {
@@ -69,7 +71,9 @@ final class PoolerRoutes {
                                         .orElse("");
         return new Route(
                 target,
-                s.machines().cutOff() || nowNanos - connectedNanos > CUT_OFF_AFTER.toNanos()
+                s.machines().cutOff()
+                                || brokenLink.found()
+                                || nowNanos - connectedNanos > CUT_OFF_AFTER.toNanos()
                         ? Route.State.CUT_OFF
                         : isLost(s, target)
                                 ? Route.State.LOST
