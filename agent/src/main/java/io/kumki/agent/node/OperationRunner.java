@@ -258,8 +258,10 @@ final class OperationRunner {
                                             target, STANDBY_START_LIMIT, run.cancellation));
             case Operation.Restart(Duration limit) ->
                     result(server.restart(limit, run.cancellation));
-            case Operation.KeepTimeline(int timeline) ->
-                    result(server.keepTimeline(timeline, STANDBY_START_LIMIT, run.cancellation));
+            case Operation.KeepTimeline(int timeline, var patience) ->
+                    result(
+                            server.keepTimeline(
+                                    timeline, patience, STANDBY_START_LIMIT, run.cancellation));
             case Operation.Promote() -> result(server.promote(PROMOTE_LIMIT, run.cancellation));
             case Operation.StepDown(var limit) ->
                     result(server.stop(StopMode.FAST, limit, shutdownOf(run)));

@@ -10,6 +10,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.MemoryUpdate;
 import io.kumki.ha.Upkeep;
 import io.kumki.ha.fencing.FencingRules;
+import io.kumki.ha.history.TimelineCheck;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LocalServer;
@@ -17,6 +18,7 @@ import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.OperationOutcome;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.ha.model.Situation;
+import io.kumki.ha.standby.FastFailoverRules;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -272,10 +274,23 @@ final class Turn {
 
     private Future<Optional<Duration>> upkeep() {
         Situation s = knowledge.now();
+        if (s.settings().fastFailover() && TimelineCheck.hasArchive(s)) {
+            watchArchive(s);
+        }
         Upkeep.Plan plan = Upkeep.plan(s, own.restarts().waiting());
         knowledge.remember(plan.memory());
         quiet.turnDid(plan.actions());
         return performer.keepUp(s, plan.actions()).map(plan.again());
+    }
+
+    private void watchArchive(Situation s) {
+        if (FastFailoverRules.confirmedSilent(s).isPresent()) {
+            parts.server().doubtArchive();
+        } else if (s.otherLeads()
+                && s.ongoing().isEmpty()
+                && TimelineCheck.mayIgnoreLater(s, s.timeline())) {
+            parts.server().watchArchive(s.timeline());
+        }
     }
 
     private static Decision.Next sooner(Decision.Next next, Optional<Duration> again) {

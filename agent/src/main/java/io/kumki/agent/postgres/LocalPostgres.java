@@ -15,6 +15,7 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer;
@@ -153,6 +154,16 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     @Override
+    public void watchArchive(int timeline) {
+        operations.archive().checkIfDue(timeline);
+    }
+
+    @Override
+    public void doubtArchive() {
+        operations.archive().leaderIsSilent();
+    }
+
+    @Override
     public void unblockReplay() {
         threads.execute(operations::unblockReplay);
     }
@@ -219,8 +230,8 @@ public final class LocalPostgres implements PostgresServer {
 
     @Override
     public Future<OperationResult> keepTimeline(
-            int timeline, Duration limit, Cancellation cancellation) {
-        return call(() -> operations.keepTimeline(timeline, limit, cancellation));
+            int timeline, ArchivePatience patience, Duration limit, Cancellation cancellation) {
+        return call(() -> operations.keepTimeline(timeline, patience, limit, cancellation));
     }
 
     @Override

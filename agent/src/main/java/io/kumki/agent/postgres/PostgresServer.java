@@ -10,6 +10,7 @@ import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer;
@@ -53,6 +54,14 @@ public interface PostgresServer {
 
     /** Begins to end the sessions that the standby's replay waits for, and logs them. */
     default void unblockReplay() {}
+
+    /**
+     * Prepares a standby on this timeline for {@link ArchivePatience#BRIEF}. Call it in every turn.
+     */
+    default void watchArchive(int timeline) {}
+
+    /** Replaces {@link #watchArchive} while the leader's machine is silent. */
+    default void doubtArchive() {}
 
     /**
      * Calls {@code listener} as soon as the postmaster process has ended or the server changes to
@@ -121,7 +130,8 @@ public interface PostgresServer {
      * Restarts the running standby as {@link #startOnTimeline} does, but only if it could replay a
      * newer timeline from the archive.
      */
-    Future<OperationResult> keepTimeline(int timeline, Duration limit, Cancellation cancellation);
+    Future<OperationResult> keepTimeline(
+            int timeline, ArchivePatience patience, Duration limit, Cancellation cancellation);
 
     /**
      * Stops the server.

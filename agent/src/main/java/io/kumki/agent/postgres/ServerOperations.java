@@ -30,11 +30,13 @@ import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.rejoin.compare.ArchiveWatch;
 import io.kumki.agent.postgres.rejoin.compare.NewerTimeline;
 import io.kumki.agent.postgres.rejoin.data.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
+import io.kumki.agent.postgres.settings.LimitedFetch;
 import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.slots.SlotCopy;
@@ -44,6 +46,7 @@ import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.PermanentSlot;
@@ -88,6 +91,7 @@ final class ServerOperations {
     private final ServerWatch watch;
     private final StallWatch stalls;
     private final ReplayCheck replay;
+    private final ArchiveWatch archive;
     private final Orphans orphans;
     private final CoveredServer covered;
     private final ServerStopper stopper;
@@ -117,6 +121,7 @@ final class ServerOperations {
         watch = new ServerWatch(process);
         stalls = new StallWatch(installation, process, heartbeat, System::nanoTime);
         replay = new ReplayCheck(installation, heartbeat);
+        archive = new ArchiveWatch(installation, files);
         orphans = new Orphans(installation, process);
         covered = new CoveredServer(installation, process);
         stopper = new ServerStopper(installation, process, orphans, covered, heartbeat, hooks);
@@ -183,6 +188,10 @@ final class ServerOperations {
     /** Accesses no disk, so it can only tell that a server has ended. */
     boolean noProcessCanRun() {
         return orphans.noneCanRun();
+    }
+
+    ArchiveWatch archive() {
+        return archive;
     }
 
     ReplayCheck replay() {
@@ -330,11 +339,15 @@ final class ServerOperations {
         return startAsStandby(target, options, limit, cancellation);
     }
 
-    OperationResult keepTimeline(int timeline, Duration limit, Cancellation cancellation)
+    OperationResult keepTimeline(
+            int timeline, ArchivePatience patience, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         Path dataDir = installation.dataDir();
+        LimitedFetch.useArchive(dataDir);
         List<String> options =
                 NewerTimeline.isIgnored(dataDir, timeline)
+                                || patience == ArchivePatience.BRIEF
+                                        && archive.clearsPromotion(timeline)
                         ? List.of()
                         : NewerTimeline.optionsForRestart(
                                 dataDir, files.recoverySettings(), timeline);
@@ -361,6 +374,7 @@ final class ServerOperations {
             Role role, List<String> arguments, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         closeConnections();
+        LimitedFetch.useArchive(installation.dataDir());
         Started started = starter.start(role, arguments, limit, cancellation);
         health.startedAnew();
         configuration.setPendingRestart(started.pendingRestart());
@@ -456,6 +470,8 @@ final class ServerOperations {
                                             + " shortly before the promotion; compare its data with the tables");
                 }
             });
+        } else if (!(promoted instanceof OperationResult.Postponed)) {
+            LimitedFetch.useArchive(installation.dataDir());
         }
         return promoted;
     }
@@ -484,6 +500,9 @@ final class ServerOperations {
             return new OperationResult.Failed("the server can't be signalled to reload");
         }
         callbacks.unlessRoleChanges("on_reload", target.remote());
+        if (target.upstream().isPresent()) {
+            archive.afterNewUpstream();
+        }
         return new OperationResult.Done("told by reload");
     }
 

@@ -16,6 +16,7 @@ import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.CleanShutdown;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer;
@@ -211,7 +212,7 @@ class StandbyIT {
     }
 
     private String startTimeAfterCheck() {
-        expectDone(standby.server.keepTimeline(1, LIMIT, new Cancellation()));
+        expectDone(standby.server.keepTimeline(1, ArchivePatience.FULL, LIMIT, new Cancellation()));
         return standby.observeUntil(StandbyIT::streaming)
                 .answer()
                 .orElseThrow()

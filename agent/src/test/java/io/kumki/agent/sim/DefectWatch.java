@@ -57,6 +57,7 @@ final class DefectWatch implements AutoCloseable {
                                 || mode == Simulation.Mode.UNFENCED
                                 || mode == Simulation.Mode.FAST
                                 || mode == Simulation.Mode.FAST_QUORUM
+                                || mode == Simulation.Mode.LOST_ARCHIVE
                                 || mode == Simulation.Mode.SICK
                                 || mode == Simulation.Mode.SITES
                                 || mode == Simulation.Mode.SITES_QUORUM)

@@ -143,7 +143,7 @@ final class Replication {
     }
 
     private void feedFromArchive() {
-        if (!standby.fixed()) {
+        if (!standby.fixed() && !standby.skipsArchive()) {
             standby.node().parts().cluster().archive().feed(standby);
         }
     }

@@ -18,6 +18,7 @@ final class SimArchive {
     private final SimWorld world;
     private final boolean used;
     private final SortedSet<Integer> timelines = new TreeSet<>();
+    private final SortedSet<Integer> ofCopies = new TreeSet<>();
     private @Nullable Branch copy;
     private boolean copyAccepted;
 
@@ -56,6 +57,7 @@ final class SimArchive {
     void restoredFrom(SimServer server) {
         Branch begun = server.branch().child(server.end(), COPY, next(server.branch().timeline()));
         copy = begun;
+        ofCopies.add(begun.timeline());
         world.trace(() -> "a copy of " + server.name() + " writes timeline " + begun);
     }
 
@@ -64,6 +66,20 @@ final class SimArchive {
         int next = freeAfter(timeline);
         timelines.add(next);
         return next;
+    }
+
+    /** A promotion without the archive takes the next number. */
+    int nextUnseen(int timeline) {
+
+        if (!timelines.add(timeline + 1) && !ofCopies.contains(timeline + 1)) {
+            world.violate("no two leaders share a timeline: " + (timeline + 1) + " is reused");
+        }
+        return timeline + 1;
+    }
+
+    /** A dead archive hides a copy's number from any promotion, which is a known limit. */
+    boolean mayDieAfter(int timeline) {
+        return !ofCopies.contains(timeline + 1);
     }
 
     int freeAfter(int timeline) {

@@ -12,6 +12,7 @@ import io.kumki.agent.sim.SimServer.Phase;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.CleanShutdown;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.DamagedWal;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * what the agent waits for ends with it.
  */
 final class SimPostgres implements PostgresServer {
+    private static final long CHECK_INTERVAL = 60 * SimWorld.SECOND;
 
     private static final Duration STEP = Duration.ofMillis(20);
     private static final Duration RELOAD = Duration.ofMillis(5);
@@ -47,6 +49,8 @@ final class SimPostgres implements PostgresServer {
     private final Chance chance;
     private final Mishaps mishaps;
     private final Rejoining rejoining;
+    private long archiveCheckedAt;
+    private int clearTimeline;
     private boolean settingsWritten;
     private Optional<DamagedWal> damage = Optional.empty();
 
@@ -233,7 +237,16 @@ final class SimPostgres implements PostgresServer {
 
     @Override
     public Future<OperationResult> keepTimeline(
-            int timeline, Duration limit, Cancellation cancellation) {
+            int timeline, ArchivePatience patience, Duration limit, Cancellation cancellation) {
+        server.skipArchive(
+                patience == ArchivePatience.BRIEF
+                        && !server.fixed()
+                        && clearTimeline == timeline
+                        && world.now() - archiveCheckedAt < 2 * CHECK_INTERVAL
+                        && node.parts().cluster().archive().mayDieAfter(timeline));
+        if (server.skipsArchive()) {
+            return afterwards(takes(1_000, 1_500), () -> done("continues without the archive"));
+        }
         if (server.fixed() || !node.parts().cluster().archive().hasAfter(timeline)) {
             return afterwards(takes(1, 100), () -> done("stays on its timeline"));
         }
@@ -248,6 +261,14 @@ final class SimPostgres implements PostgresServer {
                         node.promotionEnded(result);
                     }
                 });
+    }
+
+    @Override
+    public void watchArchive(int timeline) {
+        if (timeline != clearTimeline || world.now() - archiveCheckedAt >= CHECK_INTERVAL) {
+            archiveCheckedAt = world.now();
+            clearTimeline = node.parts().cluster().archive().hasAfter(timeline) ? 0 : timeline;
+        }
     }
 
     /** By an operator, as it is: with {@code standby.signal} it is a standby. */
@@ -267,6 +288,7 @@ final class SimPostgres implements PostgresServer {
                 return afterwards(
                         chance.millis(1, 5), () -> new OperationResult.Postponed(lost.get()));
             }
+            server.skipArchive(false);
             server.begin(primary);
             long duration = takes(primary ? 150 : 80, primary ? 1_500 : 800);
             if (server.hangs()) {
@@ -480,6 +502,7 @@ final class SimPostgres implements PostgresServer {
                         server.stopConfirming();
                         node.replication().restart();
                     }
+                    target.upstream().ifPresent(_ -> server.skipArchive(false));
                     target.upstream()
                             .filter(upstream -> !pointsTo(upstream))
                             .ifPresent(upstream -> {

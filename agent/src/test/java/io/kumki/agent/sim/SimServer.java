@@ -48,6 +48,8 @@ final class SimServer {
     private long checkpointAt;
     private int full;
     private boolean fixed;
+
+    private boolean skipsArchive;
     private boolean confirms = true;
     private boolean standbySignal;
     private boolean backupLabel;
@@ -346,6 +348,14 @@ final class SimServer {
         return fixed;
     }
 
+    boolean skipsArchive() {
+        return skipsArchive;
+    }
+
+    void skipArchive(boolean now) {
+        skipsArchive = now;
+    }
+
     void fix(boolean now) {
         fixed = now;
     }
@@ -456,7 +466,11 @@ final class SimServer {
         end = Math.min(end, sickness.readableUpTo());
         sickness.heal();
         recovered = end;
-        int number = node.parts().cluster().archive().next(branch.timeline());
+        SimArchive archive = node.parts().cluster().archive();
+        int number =
+                skipsArchive
+                        ? archive.nextUnseen(branch.timeline())
+                        : archive.next(branch.timeline());
         branch = branch.child(end, name(), number);
         end += CHECKPOINT_BYTES;
         replayed = end;

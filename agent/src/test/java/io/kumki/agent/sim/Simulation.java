@@ -103,7 +103,9 @@ final class Simulation {
         /** Whole sites die or are cut off, with {@code synchronous_mode: on}. */
         SITES,
         /** The same in quorum mode. */
-        SITES_QUORUM;
+        SITES_QUORUM,
+        /** The archive has restored copies' timelines, and dies in fast failovers. */
+        LOST_ARCHIVE;
 
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
@@ -126,6 +128,9 @@ final class Simulation {
                 case SILENT -> drawn.withSilentStandbys();
                 case LASTING -> drawn.withLastingFault(seed);
                 case PAUSED -> drawn.withMaintenance(seed);
+                case LOST_ARCHIVE ->
+                        drawn.withFastFailover(seed % 2 == 0 ? "on" : "quorum", seed / 2)
+                                .withPromotedCopies();
                 case COPIES -> drawn.withPromotedCopies();
                 case UNFENCED -> drawn.withoutFences(seed);
                 case BULK -> drawn.withBulkLoad(seed);
@@ -190,7 +195,7 @@ final class Simulation {
             if (world.violation().isEmpty()) {
                 faults.end();
                 cluster.mishaps().endangerCopies(false);
-                if (mode == Mode.RESTORED || mode == Mode.COPIES) {
+                if (mode == Mode.RESTORED || mode == Mode.COPIES || mode == Mode.LOST_ARCHIVE) {
                     faults.operatorLooksAfterVacancies();
                 }
                 if (cluster.invariants().hadDivergedStandbyLeader()

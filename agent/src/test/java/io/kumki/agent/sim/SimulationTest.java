@@ -37,6 +37,7 @@ class SimulationTest {
         "RESTORED, 100",
         "GONE, 250",
         "COPIES, 60",
+        "LOST_ARCHIVE, 40",
         "SILENT, 30",
         "LASTING, 20",
         "PAUSED, 60",

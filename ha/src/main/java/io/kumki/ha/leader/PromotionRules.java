@@ -8,11 +8,15 @@ import io.kumki.ha.history.CleanRelease;
 import io.kumki.ha.history.TimelineCheck;
 import io.kumki.ha.keys.EtcdRollback;
 import io.kumki.ha.keys.Requests;
+import io.kumki.ha.keys.SyncKey;
 import io.kumki.ha.model.Action;
+import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.Rule;
 import io.kumki.ha.model.Situation;
+import io.kumki.ha.standby.FastFailoverRules;
 import io.kumki.ha.sync.FailedPromotions;
 import io.kumki.ha.sync.SyncTakeover;
 import java.util.ArrayList;
@@ -138,8 +142,32 @@ public final class PromotionRules {
                                 "leader.keeps-timeline",
                                 "the promotion must not replay a later timeline from the archive, which no leader of this cluster began",
                                 s.memory(),
-                                new Action.Start(new Operation.KeepTimeline(s.timeline()))))
+                                new Action.Start(
+                                        new Operation.KeepTimeline(
+                                                s.timeline(), archivePatience(s)))))
                 : Optional.empty();
+    }
+
+    /**
+     * The archive may have died with the leader. A successor by the sync key has every acknowledged
+     * commit without it, and no other member was promoted since that key was written. But if the
+     * successor lagged, the archive may have commits that didn't wait for a standby.
+     */
+    private static ArchivePatience archivePatience(Situation s) {
+        boolean lagged =
+                Ranking.lag(s.cluster(), s.position()) > 0
+                        || s.server().answer().orElse(null)
+                                        instanceof LocalServer.Answer.Standby standby
+                                && standby.receiver()
+                                        .filter(stream ->
+                                                stream.latestEndLsn().compareTo(s.position()) > 0)
+                                        .isPresent();
+        return FastFailoverRules.confirmedSilent(s).isPresent()
+                        && SyncKey.syncActive(s)
+                        && s.memory().history().timelines().told()
+                        && !lagged
+                ? ArchivePatience.BRIEF
+                : ArchivePatience.FULL;
     }
 
     private static Optional<Decision> notesSyncKey(Situation s) {

@@ -131,7 +131,7 @@ public sealed interface Operation {
     record Restart(Duration limit) implements Operation {}
 
     /** Restarts the standby on this timeline if the archive has a later one. */
-    record KeepTimeline(int timeline) implements Operation {}
+    record KeepTimeline(int timeline, ArchivePatience patience) implements Operation {}
 
     record Promote() implements Operation {}
 

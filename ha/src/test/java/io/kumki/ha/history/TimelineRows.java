@@ -12,6 +12,7 @@ import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.AfterOperation;
 import io.kumki.ha.Situations;
+import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import io.kumki.ha.model.Operation;
@@ -167,7 +168,8 @@ public final class TimelineRows {
                                         AfterOperation.of(
                                                 m,
                                                 new Situation.Ongoing(
-                                                        new Operation.KeepTimeline(2),
+                                                        new Operation.KeepTimeline(
+                                                                2, ArchivePatience.FULL),
                                                         0,
                                                         Optional.empty()),
                                                 new OperationOutcome.Failed("disk error"),

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -27,6 +28,7 @@ public final class LimitedFetch {
 
     private static final String SETTING = "restore_command";
     private static final String SCRIPT = KumkiFile.FETCH_SCRIPT.text();
+    private static final String SKIP_UNTIL = "pg_wal/" + KumkiFile.FETCH_STATE.text() + "until";
     private static final String QUOTE = "'\\''";
     private static final Pattern WRAPPED =
             Pattern.compile(
@@ -79,6 +81,24 @@ public final class LimitedFetch {
             }
         }
         return skipped;
+    }
+
+    /**
+     * The server finds nothing in the archive for this long, up to five minutes. That also ends a
+     * wait that has begun.
+     */
+    public static void skipArchive(Path dataDir, Duration time) throws IOException {
+        String uptime = Files.readString(Path.of("/proc/uptime"));
+        long untilSeconds =
+                Long.parseLong(uptime.substring(0, uptime.indexOf('.'))) + time.toSeconds();
+        Files.writeString(dataDir.resolve(SKIP_UNTIL), untilSeconds * 100 + "\n");
+    }
+
+    /** Undoes {@link #skipArchive}. */
+    public static void useArchive(Path dataDir) throws IOException {
+        if (Files.exists(dataDir.resolve(SKIP_UNTIL))) {
+            Files.deleteIfExists(dataDir.resolve(SKIP_UNTIL));
+        }
     }
 
     private static String scriptText() throws IOException {

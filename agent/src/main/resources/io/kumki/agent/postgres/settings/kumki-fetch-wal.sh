@@ -79,8 +79,16 @@ may_wait() {
     [ $((waited + now - began)) -lt $limit ]
 }
 
+# The agent has found the archive dead. A time that is further away is from before a reboot.
+exit_if_skipped() {
+    { read -r skip_until <pg_wal/KUMKI_FETCH.until; } 2>/dev/null || return 0
+    clock
+    if [ "$now" -lt "$skip_until" ] && [ $((skip_until - now)) -le $FETCH_LIMIT ]; then exit 1; fi
+}
+
 await_fetch() {
     while read_turn; do
+        exit_if_skipped
         may_wait || return 1
         if [ $((now - began)) -lt 10 ]; then sleep 0.003; else sleep 0.03; fi
     done
@@ -118,6 +126,7 @@ cut_at_fork() {
 
 deliver() {
     [ -e "$whole" ] || return 1
+    exit_if_skipped
     case $file in
     # kept, because the server reads a history file several times
     *.history) cp -f "$whole" "$path" ;;
@@ -141,6 +150,8 @@ file=$1 path=$2 command=$3
 if [ -e recovery.signal ] || [ "${path#pg_wal/RECOVERY}" = "$path" ]; then
     exec /bin/sh -c "$command"
 fi
+
+exit_if_skipped
 
 # The files belong to one startup process, identified by its ID and its start time.
 read -r stat </proc/$PPID/stat

@@ -24,7 +24,7 @@ public final class NewerTimeline {
 
     private static final Logger LOG = LoggerFactory.getLogger(NewerTimeline.class);
 
-    private static final Duration LIMIT = Duration.ofSeconds(10);
+    static final Duration LIMIT = Duration.ofSeconds(10);
 
     /** Where a restore_command may put files, and where no server looks for it. */
     private static final String PROBE = "pg_wal/KUMKI_HISTORY";
@@ -61,7 +61,7 @@ public final class NewerTimeline {
         return finding == Finding.FOUND ? options(finding, timeline) : List.of();
     }
 
-    private static String restoreCommand(Map<String, String> recoverySettings) {
+    static String restoreCommand(Map<String, String> recoverySettings) {
         return recoverySettings.getOrDefault("restore_command", "");
     }
 
@@ -107,7 +107,9 @@ public final class NewerTimeline {
         if (restoreCommand.isBlank()) {
             return Finding.NONE;
         }
-        String filled = WalCommand.fill(restoreCommand, there.getFileName().toString(), PROBE);
+        // two checks can run at once
+        String probe = PROBE + "." + Thread.currentThread().threadId();
+        String filled = WalCommand.fill(restoreCommand, there.getFileName().toString(), probe);
         try {
             ProgramRun run =
                     Programs.run(
@@ -119,7 +121,7 @@ public final class NewerTimeline {
             }
             return run.succeeded() ? Finding.FOUND : Finding.NONE;
         } finally {
-            Files.deleteIfExists(dataDir.resolve(PROBE));
+            Files.deleteIfExists(dataDir.resolve(probe));
         }
     }
 }
