@@ -135,7 +135,10 @@ final class ChaosNode {
                                         options.etcdHosts().stream()
                                                 .map(host -> Hosts.address(host) + ":2379")
                                                 .toList()))
-                + options.layout().site(name).map(site -> "site: " + site + "\n").orElse("")
+                + options.layout()
+                        .site(name)
+                        .map(site -> ChaosArchive.of(options).settings() + "site: " + site + "\n")
+                        .orElse("")
                 + logVolume.map(volume -> "log: {dir: " + volume.path + "}\n").orElse("")
                 + options.table()
                         .map(table ->
@@ -267,6 +270,11 @@ final class ChaosNode {
         return hosts.processes(name, "postgres").stream()
                 .filter(pid -> Hosts.read(pid, "cmdline").contains("10.77.0.100("))
                 .findFirst();
+    }
+
+    boolean poolerRuns() {
+        return hosts.processes(name).stream()
+                .anyMatch(pid -> Hosts.read(pid, "cmdline").contains("pgbouncer.ini"));
     }
 
     Optional<Long> guard() {

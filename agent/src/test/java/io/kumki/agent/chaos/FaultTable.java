@@ -52,8 +52,8 @@ final class FaultTable {
             }
         }
         for (TableFault fault : table.faults()) {
-            // Patroni ignores sites, so chance would decide whether it survives that layout
-            if (options.patroni().isPresent() && fault.layout != ChaosLayout.TWO_AND_ONE) {
+
+            if (options.patroni().isPresent() && fault.appliesToPatroni()) {
                 measure(
                         options.with(
                                 home("patroni-" + fault.name()), options.patroni(), List.of(fault)),
@@ -115,8 +115,7 @@ final class FaultTable {
         }
         TableFault.Cast cast = TableFault.Cast.of(cluster);
         fault.dying(cast).ifPresent(cluster::moveEtcdLeaderTo);
-        return new TableTrial(fault, cast, urls)
-                .run(Duration.ofMillis(1_000 + random.nextInt(1_000)));
+        return new TableTrial(fault, cast, urls).run(random);
     }
 
     private void print() {

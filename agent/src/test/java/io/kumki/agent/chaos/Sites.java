@@ -20,11 +20,13 @@ final class Sites {
     private final ChaosCluster cluster;
     private final ChaosLayout layout;
     private final Path delay;
+    private final ChaosArchive archive;
     private final List<Runnable> undo = new ArrayList<>();
 
     Sites(ChaosCluster cluster, Options options) {
         this.cluster = cluster;
         this.layout = options.layout();
+        this.archive = ChaosArchive.of(options);
         this.delay = options.home().resolve("delay-packets");
     }
 
@@ -74,6 +76,26 @@ final class Sites {
             site.forEach(this::startDelay);
             site.forEach(cluster.hosts::plug);
         };
+    }
+
+    Runnable killWithArchive(String host) {
+        List<Runnable> back = List.of(archive.lose(), kill(host));
+        return () -> back.forEach(Runnable::run);
+    }
+
+    /** Drops packets only on arrival, so that their sender backs off as on a real link. */
+    void split(ChaosNode primary, ChaosNode standby, Duration time) {
+        long beganNanos = System.nanoTime();
+        cluster.hosts.cut(primary.name, List.of(standby.name), Hosts.Direction.IN);
+        cluster.hosts.cut(standby.name, List.of(primary.name), Hosts.Direction.IN);
+        ChaosCluster.require(
+                "the end of the pooler that is cut off", time, () -> !standby.poolerRuns());
+        Duration passed = Duration.ofNanos(System.nanoTime() - beganNanos);
+        System.out.println(
+                "a split of " + time + "; no pooler on " + standby.name + " after " + passed);
+        ChaosCluster.pause(time.minus(passed));
+        cluster.hosts.heal(primary.name, List.of(standby.name), Hosts.Direction.IN);
+        cluster.hosts.heal(standby.name, List.of(primary.name), Hosts.Direction.IN);
     }
 
     /** Waits until the verdict says that any site can be lost. */

@@ -62,12 +62,7 @@ final class TableChecks implements AutoCloseable {
                 ChaosCluster.require(
                         "a closed pooler, and 503 on /primary",
                         LIMIT,
-                        () ->
-                                primary.status("/primary", PROBE) == 503
-                                        && cast.cluster().hosts.processes(primary.name).stream()
-                                                .noneMatch(pid ->
-                                                        Hosts.read(pid, "cmdline")
-                                                                .contains("pgbouncer.ini")));
+                        () -> primary.status("/primary", PROBE) == 503 && !primary.poolerRuns());
                 require(
                         primary.postmaster().equals(postmaster),
                         "only the end of its lease turned the primary's clients away");
@@ -98,6 +93,8 @@ final class TableChecks implements AutoCloseable {
                     LEADERS_CENTRE,
                     STANDBYS_CENTRE,
                     WITNESS,
+                    REPOSITORY,
+                    LINK_RETURNS,
                     CENTRE_OF_TWO -> {}
         }
     }
@@ -109,11 +106,21 @@ final class TableChecks implements AutoCloseable {
                     require(
                             cast.other().postmaster().equals(otherPostmaster),
                             "the other standby was rewound");
-            case STANDBY_DIES, LOG_HANGS, STANDBYS_ZONE, THIRD_ZONE, STANDBYS_CENTRE, WITNESS ->
+            case STANDBY_DIES,
+                    LOG_HANGS,
+                    STANDBYS_ZONE,
+                    THIRD_ZONE,
+                    STANDBYS_CENTRE,
+                    WITNESS,
+                    LINK_RETURNS ->
                     require(
                             cast.primary().postmaster().equals(postmaster)
                                     && cast.primary().status("/primary", PROBE) == 200,
                             "a healthy primary was stopped");
+            case REPOSITORY, CENTRE_OF_TWO ->
+                    require(
+                            !fault.survivor(cast).agentLog().contains("gave no answer in time"),
+                            "the promotion waited for the lost archive");
             case DISK_FULL ->
                     require(
                             cast.primary()
@@ -128,8 +135,7 @@ final class TableChecks implements AutoCloseable {
                     NO_SESSIONS,
                     REBOOT,
                     LEADERS_ZONE,
-                    LEADERS_CENTRE,
-                    CENTRE_OF_TWO -> {}
+                    LEADERS_CENTRE -> {}
         }
     }
 

@@ -25,8 +25,14 @@ enum TableFault {
     LEADERS_CENTRE("two servers and a witness: the leader's site dies", ChaosLayout.TWO_SERVERS),
     STANDBYS_CENTRE("two servers and a witness: the standby's site dies", ChaosLayout.TWO_SERVERS),
     WITNESS("two servers and a witness: the witness dies", ChaosLayout.TWO_SERVERS),
+    REPOSITORY(
+            "two servers and a witness: the leader's site dies with the backups' repository",
+            ChaosLayout.TWO_SERVERS),
+    LINK_RETURNS(
+            "two servers and a witness: the link between the sites returns after 30 to 50 s",
+            ChaosLayout.TWO_SERVERS),
     CENTRE_OF_TWO(
-            "three servers and a witness: the site of the leader and a standby dies",
+            "three servers and a witness: the site of the leader, a standby and the repository dies",
             ChaosLayout.TWO_AND_ONE);
 
     /** How long systemd waits for the last processes. */
@@ -42,6 +48,13 @@ enum TableFault {
     TableFault(String title, ChaosLayout layout) {
         this.title = title;
         this.layout = layout;
+    }
+
+    /**
+     * Patroni ignores sites, has no limit for the archive, and keeps its standby in a short split.
+     */
+    boolean appliesToPatroni() {
+        return layout != ChaosLayout.TWO_AND_ONE && this != REPOSITORY && this != LINK_RETURNS;
     }
 
     boolean hitsSite() {
@@ -73,6 +86,9 @@ enum TableFault {
 
     /** A member that outlives the fault, and is the primary only if no other one does. */
     ChaosNode survivor(Cast cast) {
+        if (this == LINK_RETURNS) {
+            return cast.primary();
+        }
         List<String> dying = hitsSite() ? layout.beside(dying(cast).orElseThrow()) : List.of();
         return cast.primaryFirst().reversed().stream()
                 .filter(node -> !dying.contains(node.name))
@@ -80,15 +96,21 @@ enum TableFault {
                 .orElseThrow();
     }
 
-    /** The host that dies, and so gets etcd's leader first. */
+    /** The host that dies, and so gets etcd's leader first. In a split, the witness gets it. */
     Optional<String> dying(Cast cast) {
         return switch (this) {
-            case PRIMARY_DIES, OTHER_AHEAD, CUT_OFF, LEADERS_ZONE, LEADERS_CENTRE, CENTRE_OF_TWO ->
+            case PRIMARY_DIES,
+                    OTHER_AHEAD,
+                    CUT_OFF,
+                    LEADERS_ZONE,
+                    LEADERS_CENTRE,
+                    REPOSITORY,
+                    CENTRE_OF_TWO ->
                     Optional.of(cast.primary().name);
             case STANDBY_DIES, STANDBYS_ZONE, STANDBYS_CENTRE ->
                     Optional.of(cast.synchronous().name);
             case THIRD_ZONE -> Optional.of(cast.other().name);
-            case WITNESS -> Optional.of(ChaosLayout.WITNESS);
+            case WITNESS, LINK_RETURNS -> Optional.of(ChaosLayout.WITNESS);
             case NO_STANDBY, DISK_HANGS, DISK_FULL, READ_ONLY, NO_SESSIONS, LOG_HANGS, REBOOT ->
                     Optional.empty();
         };
@@ -145,9 +167,14 @@ enum TableFault {
                     THIRD_ZONE,
                     LEADERS_CENTRE,
                     STANDBYS_CENTRE,
-                    WITNESS,
-                    CENTRE_OF_TWO ->
+                    WITNESS ->
                     cast.cluster().sites.kill(dying(cast).orElseThrow());
+            case REPOSITORY, CENTRE_OF_TWO -> cast.cluster().sites.killWithArchive(primary.name);
+            case LINK_RETURNS -> {
+                // a pause would begin when the standby becomes synchronous again
+                cast.cluster().awaitComplete();
+                yield () -> {};
+            }
         };
     }
 

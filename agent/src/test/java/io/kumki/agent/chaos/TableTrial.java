@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
@@ -59,9 +60,10 @@ final class TableTrial {
     private final Map<String, List<Client>> groups = new LinkedHashMap<>();
     private final Queue<Yes> probes = new ConcurrentLinkedQueue<>();
     private final Queue<Yes> verdicts = new ConcurrentLinkedQueue<>();
+    private final List<PooledPort> ports = new ArrayList<>();
     private volatile boolean asking = true;
 
-    TableTrial(TableFault fault, TableFault.Cast cast, GeneratedUrls urls) {
+    TableTrial(TableFault fault, TableFault.Cast cast, GeneratedUrls urls) throws IOException {
         this.fault = fault;
         this.cast = cast;
         this.kumki = !cast.primary().runsPatroni();
@@ -78,6 +80,19 @@ final class TableTrial {
             groups.put(
                     "a pooler that survives",
                     List.of(Client.jdbc(Client.url(fault.survivor(cast), POOLER_PORT))));
+        }
+        if (fault == TableFault.PRIMARY_DIES && kumki) {
+            ports.add(new PooledPort(cast.primaryFirst()));
+            ports.add(new PooledPort(cast.primaryFirst().reversed()));
+            groups.put(
+                    "port 5002 and libpq on the pooler that dies",
+                    List.of(ports.getFirst().libpq()));
+            groups.put(
+                    "port 5002 and pgjdbc on the pooler that dies",
+                    List.of(ports.getFirst().jdbc()));
+            groups.put(
+                    "port 5002 and pgjdbc on a pooler that survives",
+                    List.of(ports.getLast().jdbc()));
         }
         if (fault == TableFault.PRIMARY_DIES || fault == TableFault.REBOOT) {
             String way = kumki ? "POOLER" : "DIRECT";
@@ -96,10 +111,18 @@ final class TableTrial {
     }
 
     /** Returns a sample for each kind of client, and leaves the fault undone. */
-    List<Sample> run(Duration delay) throws SQLException, IOException {
+    List<Sample> run(Random random) throws SQLException, IOException {
         ChaosCluster.require("writes before the fault", CUT_OFF_AT, this::flows);
-        ChaosCluster.pause(delay);
+        ChaosCluster.pause(Duration.ofMillis(random.nextInt(1_000, 2_000)));
         TableChecks checks = new TableChecks(fault, cast);
+        if (fault == TableFault.LINK_RETURNS) {
+            cast.cluster()
+                    .sites
+                    .split(
+                            cast.primary(),
+                            cast.synchronous(),
+                            Duration.ofSeconds(random.nextInt(30, 51)));
+        }
         long beganNanos = System.nanoTime();
         keepAsking(
                 probes,
@@ -143,6 +166,7 @@ final class TableTrial {
             return samples(beganNanos, endNanos, undo);
         } finally {
             asking = false;
+            ports.forEach(PooledPort::close);
             checks.close();
         }
     }
