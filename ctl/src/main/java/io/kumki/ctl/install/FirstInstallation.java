@@ -149,6 +149,9 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
             adopted.debian().sql(adopted.statements());
             DebianTakeover.note(adopted);
         }
+        if (request.recover()) {
+            HERE.note(InstalledFiles.Pending.recovery_rules);
+        }
         if (plan.etcd().learns()) {
             HERE.note(InstalledFiles.Pending.etcd_start);
         }

@@ -100,6 +100,8 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
                     || !before.get().equals(bundle.cluster())) {
                 new Update(session, bundle, request).apply(before.get(), consents);
             }
+            // the operator may interrupt the following waits
+            HERE.keepWhilePending(bundle);
             if (HERE.isPending(InstalledFiles.Pending.takeover)) {
                 new DebianTakeover(session, bundle).run();
                 HERE.done(InstalledFiles.Pending.takeover);

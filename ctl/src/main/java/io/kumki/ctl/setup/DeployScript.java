@@ -45,10 +45,10 @@ public final class DeployScript {
                         machines.stream().map(Machine::name).collect(Collectors.joining(" ")))
                 .with("adopted", cluster.revision().number() == 1 ? adopted : "")
                 .with(
-                        "cases",
+                        "table",
                         machines.stream()
                                 .map(machine ->
-                                        "        '%s') address=%s packages='%s' ;;\n"
+                                        "%s %s %s\n"
                                                 .formatted(
                                                         machine.name(),
                                                         machine.address(),

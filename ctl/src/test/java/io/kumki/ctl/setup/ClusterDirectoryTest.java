@@ -85,7 +85,7 @@ class ClusterDirectoryTest {
         assertThat(place.directory().resolve("deploy"))
                 .isExecutable()
                 .content()
-                .contains("machines='w pg-1 pg-3'", "address=10.9.0.4 packages='postgresql-17 ");
+                .contains("machines='w pg-1 pg-3'", "pg-3 10.9.0.4 postgresql-17 ");
     }
 
     @Test

@@ -106,7 +106,7 @@ public final class Survival {
         }
         print(
                 self
-                        + " takes writes, but has no standby. To replace the lost machines, run this on your machine:");
+                        + " takes writes, but has no standby. On your machine, replace each machine that is lost:");
         if (!machine.etcd()) {
             print(
                     "  kumkictl machine move-etcd %s %s --done"

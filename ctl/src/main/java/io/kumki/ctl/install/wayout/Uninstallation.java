@@ -17,6 +17,7 @@ import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Layout;
+import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.dcs.cluster.MemberName;
@@ -38,8 +39,8 @@ import java.util.stream.Stream;
  * Turns the leader into a plain Debian server. It also works with a stopped agent and without etcd,
  * and a second run continues the first.
  *
- * <p>No other member can take over: their agents must be stopped, and one that returns finds the
- * cluster in maintenance mode.
+ * <p>The other agents must be stopped. If etcd works, one that returns finds the cluster in
+ * maintenance mode.
  */
 public final class Uninstallation {
     private static final InstalledFiles HERE = InstalledFiles.HERE;
@@ -111,11 +112,7 @@ public final class Uninstallation {
 
     private void leave(ClusterAccess keys, ProcedureFlow.Mode mode) throws IOException {
         Optional<String> silence = Trial.silence(keys);
-        silence.ifPresent(why ->
-                session.console()
-                        .printError(
-                                "Warning: can't check that %s led last, and can't keep the other members from taking over later: %s."
-                                        .formatted(self, why)));
+
         Supplier<ClusterView> read = () -> silence.isPresent() ? ClusterView.EMPTY : keys.read();
         ClusterView view = read.get();
         requireLeader(view, self, debian.data());
@@ -128,7 +125,12 @@ public final class Uninstallation {
         layout.ifPresent(known ->
                 Stream.concat(known.machines().stream(), known.retired().stream())
                         .forEach(machine -> members.add(new MemberName(machine.name()))));
-        describe(slotsOf(members));
+        describe(slotsOf(members), view);
+        if (view.config().isEmpty()) {
+            print(
+                    "Warning: %s. So this command can't check that %s led last. Make sure that no agent ever starts on another machine, because it could become a second primary."
+                            .formatted(silence.orElse("etcd has no cluster " + cluster), self));
+        }
         requireStopped(others);
         if (mode == ProcedureFlow.Mode.CHECK_ONLY) {
             return;
@@ -159,7 +161,10 @@ public final class Uninstallation {
 
     static void requireLeader(ClusterView view, MemberName self, Path data) {
         Optional<MemberName> other =
-                view.leader().or(view.sync()::leader).filter(leader -> !leader.equals(self));
+                view.leader()
+                        .or(view.sync()::leader)
+                        .or(() -> view.status().writer().map(ClusterStatus.Writer::name))
+                        .filter(leader -> !leader.equals(self));
         if (other.isPresent()) {
             throw new CtlException(
                     "%s has the newest data. Run this command there, or first: kumkictl switchover --candidate %s"
@@ -192,13 +197,14 @@ public final class Uninstallation {
         return members.stream().map(SlotNames::of).distinct().filter(present::contains).toList();
     }
 
-    private void describe(List<String> memberSlots) throws IOException {
+    private void describe(List<String> memberSlots, ClusterView view) throws IOException {
         print("This deletes no data. It will:");
+        if (view.config().isPresent()) {
+            print("  - put the cluster " + cluster + " into maintenance mode");
+        }
         print(
-                "  - put the cluster %s into maintenance mode, and switch off this machine's %s"
-                        .formatted(
-                                cluster,
-                                runsEtcd() ? "agent, pooler and etcd" : "agent and pooler"));
+                "  - switch off this machine's "
+                        + (runsEtcd() ? "agent, pooler and etcd" : "agent and pooler"));
         print(
                 "  - restart PostgreSQL once, as Debian's server %s. Its data stays in %s"
                         .formatted(debian, debian.data()));

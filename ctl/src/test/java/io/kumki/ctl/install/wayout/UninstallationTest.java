@@ -3,6 +3,7 @@ package io.kumki.ctl.install.wayout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
@@ -59,11 +60,18 @@ class UninstallationTest {
 
     @Test
     void refusesAFormerPrimary() {
-        ClusterView view =
-                ClusterView.EMPTY.withSync(
-                        new SyncState(Optional.of(new MemberName("a")), 0, List.of(), 1));
-        assertThatThrownBy(() -> Uninstallation.requireLeader(view, new MemberName("b"), data))
-                .hasMessageContaining("a has the newest data");
+        MemberName last = new MemberName("a");
+        ClusterView synchronous =
+                ClusterView.EMPTY.withSync(new SyncState(Optional.of(last), 0, List.of(), 1));
+        ClusterView asynchronous =
+                ClusterView.EMPTY.withStatus(
+                        ClusterStatus.NONE.withWriter(
+                                Optional.of(
+                                        new ClusterStatus.Writer(last, "1", 2, Optional.empty()))));
+        for (ClusterView view : List.of(synchronous, asynchronous)) {
+            assertThatThrownBy(() -> Uninstallation.requireLeader(view, new MemberName("b"), data))
+                    .hasMessageContaining("a has the newest data");
+        }
     }
 
     @ParameterizedTest
