@@ -172,7 +172,9 @@ public final class Survival {
 
     /** The last leader's key stays for one more {@code ttl} after etcd's start. */
     private void lead() throws IOException {
-        try (ClusterAccess keys = session.open(cluster.name(), OptionalInt.empty())) {
+        // the file has another list of servers now
+        try (ClusterAccess keys =
+                session.withConfig(MachineFiles.NODE).open(cluster.name(), OptionalInt.empty())) {
             await(() -> Trial.silence(keys));
             StrictMode strict = new StrictMode(HERE, keys, session.console());
             strict.suspend();
