@@ -1,5 +1,5 @@
 #!/bin/bash
-# Starts one of three etcd servers. Its ports 2389 and 2390 admit only this release's certificate.
+# Starts one of three etcd servers, after etcd-join.sh. Its ports 2389 and 2390 admit only this release's certificate.
 # An etcd from a chart before 0.4 also keeps its old ports 2379 and 2380, which admit everybody, until etcd.closeOldPorts is set.
 set -euo pipefail
 volume=/var/lib/etcd keys=/etc/kumki-keys
@@ -19,29 +19,6 @@ ask_others() {
     [ "$scheme" = http ] || tls=(--cacert "$keys/etcd-ca.crt" --cert "$keys/etcd.crt" --key "$keys/etcd.key")
     etcdctl "${tls[@]}" --endpoints "$scheme://${others[0]}:$client_port,$scheme://${others[1]}:$client_port" "$@"
 }
-member() { ask_others member "$@"; }
-
-# A server that has lost its volume has also lost its votes, so it must join as a new member.
-join() {
-    local members line
-    if ! members=$(member list 2>/dev/null); then
-        # Two empty servers would form a majority that doesn't know the synchronous standby.
-        [ -n "$(ask_others get / --prefix --keys-only --limit 1 --consistency s 2>/dev/null)" ] || return 0
-        echo 'ERROR: this volume is empty, and the rest of etcd has no majority. Start the third server, or see' \
-            '"Two volumes of etcd are lost" in docs/tasks/kubernetes.md' >&2
-        exit 1
-    fi
-    line=$(grep -F "//$own:" <<<"$members" || true)
-    # Only a member that has run has a client URL. One that was only added may have the other peer URL.
-    if [[ $line == *"//$own:"23[78]9* || $line == *", unstarted,"* ]]; then
-        member remove "${line%%,*}"
-        line=
-    fi
-    if [ -z "$line" ]; then
-        cluster=$(member add "$POD" --peer-urls "$scheme://$own:$peer_port" | grep -oP '^ETCD_INITIAL_CLUSTER="\K[^"]+')
-        state=existing
-    fi
-}
 
 # The other two record the new address. They may have to elect a leader first.
 move_to_new_ports() {
@@ -59,7 +36,8 @@ state=new cluster=
 if [ ! -d $volume/data/member/wal ]; then
     rm -f $volume/old-ports-closed
     if is_open "${others[0]}" && is_open "${others[1]}" && ! { [ "$CLOSE_OLD_PORTS" = true ] && others_listen 2389; }; then use_old_ports; fi
-    join
+    cluster=$(join_cluster "$POD" "$scheme://$own:$peer_port" docs/tasks/kubernetes.md)
+    [ -z "$cluster" ] || state=existing
 elif [ ! -e $volume/old-ports-closed ]; then
     [ "$CLOSE_OLD_PORTS" = true ] && move_to_new_ports || use_old_ports
 fi

@@ -26,7 +26,7 @@ spec:
       containers:
         - name: etcd
           {{- include "kumki.container" .Values.etcd.image | nindent 10 }}
-          args: [bash, -c, {{ include "kumki.literal" (.Files.Get "files/etcd.sh") }}]
+          args: [bash, -c, {{ include "kumki.literal" (print (.Files.Get "files/etcd-join.sh") (.Files.Get "files/etcd.sh")) }}]
           resources: {{ toJson .Values.etcd.resources }}
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
