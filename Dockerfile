@@ -136,7 +136,7 @@ RUN set -eu; \
         ln -s /opt/kumki/image/client "/usr/local/bin/$name"; \
     done
 COPY packaging/image/kumki.yml /etc/kumki/kumki.yml
-COPY packaging/image/entrypoint packaging/image/first-start packaging/image/client packaging/image/healthcheck.sh /opt/kumki/image/
+COPY packaging/image/entrypoint packaging/image/first-start packaging/image/client packaging/image/pooler-sidecar packaging/image/healthcheck.sh /opt/kumki/image/
 ENV PATH=/usr/local/bin:/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/sbin:/usr/bin:/sbin:/bin \
     JAVA_HOME=/opt/java-25 \
     LANG=C.UTF-8 \

@@ -12,6 +12,7 @@ import java.util.TreeMap;
  *
  * @param listen leads to the primary
  * @param standbyListen leads to the local server
+ * @param sidecar the host name of the container that runs the pooler of {@code listen}
  * @param holdTimeout zero if clients are never held
  * @param parameters for PgBouncer's own file, including the mode and the sizes
  */
@@ -19,6 +20,7 @@ public record PoolerSettings(
         String program,
         HostPort listen,
         Optional<HostPort> standbyListen,
+        Optional<String> sidecar,
         Duration drainTimeout,
         Duration holdTimeout,
         Optional<String> authPassword,
@@ -26,6 +28,11 @@ public record PoolerSettings(
 
     public PoolerSettings {
         parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
+    }
+
+    /** Where the agent reaches the port to the primary. */
+    public HostPort address() {
+        return new HostPort(sidecar.orElse(listen.host()), listen.port());
     }
 
     public boolean holds() {

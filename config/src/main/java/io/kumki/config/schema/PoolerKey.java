@@ -52,6 +52,10 @@ public enum PoolerKey implements Key {
             key("pgbouncer.program", Form.PATH)
                     .means("PgBouncer 1.18 or newer")
                     .derivedDefault("`/usr/sbin/pgbouncer`, else from the `PATH`")),
+    SIDECAR(
+            key("pgbouncer.sidecar", Form.TEXT)
+                    .means(
+                            "the host name of a [container that runs the pooler](pooler.md#in-a-sidecar). A change needs a restart of the agent")),
     PARAMETERS(
             key("pgbouncer.parameters", Form.MAPPING)
                     .means(

@@ -70,6 +70,7 @@ final class PoolerReader {
                                                 : "pgbouncer"),
                         HostPort.parse(PoolerKey.LISTEN.textOrDefault(section)).orElseThrow(),
                         PoolerKey.STANDBY_LISTEN.text(section).flatMap(HostPort::parse),
+                        PoolerKey.SIDECAR.text(section),
                         Duration.ofSeconds(drain),
                         Duration.ofSeconds(hold),
                         PoolerKey.AUTH_PASSWORD.text(section),

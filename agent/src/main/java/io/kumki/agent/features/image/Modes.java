@@ -88,11 +88,13 @@ final class Modes {
         if (draft.at("pgbouncer.enabled") == null) {
             draft.ignore(
                     "PGBOUNCER_ENABLED isn't true",
+                    Variable.PGBOUNCER_SIDECAR,
                     Variable.PGBOUNCER_POOL_MODE,
                     Variable.PGBOUNCER_MAX_CLIENT_CONN,
                     Variable.PGBOUNCER_DEFAULT_POOL_SIZE);
             return;
         }
+        draft.copy(Variable.PGBOUNCER_SIDECAR, "pgbouncer.sidecar");
         draft.choice(Variable.PGBOUNCER_POOL_MODE, List.of("transaction", "session", "statement"))
                 .ifPresent(mode -> draft.set("pgbouncer.pool_mode", mode, "PGBOUNCER_POOL_MODE"));
         draft.number(Variable.PGBOUNCER_MAX_CLIENT_CONN, 1)

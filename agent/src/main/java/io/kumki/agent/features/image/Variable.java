@@ -131,6 +131,7 @@ enum Variable {
     PGBOUNCER_MAX_CLIENT_CONN(Family.MODES, "the most clients of the pooler; default 1000"),
     PGBOUNCER_DEFAULT_POOL_SIZE(
             Family.MODES, "its server connections for one role and database; default 20"),
+    PGBOUNCER_SIDECAR(Family.MODES, "the host name of its [sidecar](pooler.md#in-a-sidecar)"),
     CITUS_ENABLE(Family.MODES, "`true`: use Citus. The image must be built with `CITUS_PACKAGE`"),
     CITUS_ROLE(
             Family.MODES,

@@ -31,6 +31,7 @@ final class LocalPooler {
     private final Pooler.Parts parts;
     private final LoopClock clock;
     private final Serving serving;
+    private final boolean inSidecar;
     private final Problems problems = new Problems();
     private final Holds holds;
     private final SharedFiles files;
@@ -55,6 +56,7 @@ final class LocalPooler {
         this.clock = parts.clock();
         this.serving = serving;
         this.last = first;
+        this.inSidecar = directory.startsWith(SidecarPooler.SHARED);
         this.holds = new Holds(directory.resolve("holds"), problems);
         this.files =
                 new SharedFiles(
@@ -68,14 +70,14 @@ final class LocalPooler {
                 new PoolerDriver(
                         directory.resolve("primary"),
                         "pgbouncer.listen",
-                        parts.timerProgram(),
+                        inSidecar ? (home, _) -> new SidecarPooler(home) : this::detached,
                         clock,
                         problems);
         this.standbyPort =
                 new PoolerDriver(
                         directory.resolve("standby"),
                         "pgbouncer.standby_listen",
-                        parts.timerProgram(),
+                        this::detached,
                         clock,
                         problems);
         this.search =
@@ -97,6 +99,19 @@ final class LocalPooler {
                         clock,
                         problems,
                         () -> files.installed().flatMap(primaryPort::way));
+    }
+
+    private PoolerProcess detached(Path directory, Runnable onExit) {
+        return new DetachedPooler(directory, parts.timerProgram(), onExit);
+    }
+
+    /** Not in maintenance mode, where no timer would end a pooler whose member stays away. */
+    boolean outlivesContainer() {
+        return inSidecar && !last.paused();
+    }
+
+    Future<?> outliveAgent() {
+        return primaryPort.outliveAgent();
     }
 
     PoolerLoginCheck logins() {

@@ -144,6 +144,13 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
                                     parts.runtimeBase(), parts.postgres().get().files().dataDir())
                             .toAbsolutePath()
                             .resolve("pooler");
+            directory =
+                    parts.node()
+                            .get()
+                            .pooler()
+                            .flatMap(PoolerSettings::sidecar)
+                            .map(SidecarPooler.SHARED::resolve)
+                            .orElse(directory);
             if (enabled || Files.exists(directory)) {
                 local = Optional.of(new LocalPooler(parts, directory, serving, s));
                 logs =
@@ -326,13 +333,15 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     /**
      * After the loop has ended: leads held clients to the next primary, and leaves PgBouncer
-     * running. In a container it ends with the agent, so its clients stay held, and none is cut off
-     * in a transaction. Never fails.
+     * running. In a container without a sidecar it ends with the agent, so its clients stay held,
+     * and none is cut off in a transaction. Never fails.
      *
      * @param machineStops PgBouncer is ended then, while the network still tells its clients
      */
     public Future<Void> close(ClusterStore store, Supplier<Future<Boolean>> machineStops) {
-        if (!enabled || local.isEmpty() || parts.node().get().image().isPresent()) {
+        if (!enabled
+                || local.isEmpty()
+                || parts.node().get().image().isPresent() && !local.get().outlivesContainer()) {
             return Future.succeededFuture();
         }
         LocalPooler pooler = local.get();
@@ -355,7 +364,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     private Future<Void> leaveRunning(LocalPooler pooler, ClusterStore store) {
         Promise<Void> settled = Promise.promise();
-        settle(pooler, store, settled);
+        pooler.outliveAgent().onComplete(_ -> settle(pooler, store, settled));
         return within(ENDING_LIMIT, settled.future()).onComplete(_ -> settled.tryComplete());
     }
 

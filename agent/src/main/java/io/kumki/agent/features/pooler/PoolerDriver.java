@@ -24,6 +24,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -106,11 +107,12 @@ final class PoolerDriver {
 
     /**
      * @param topic the setting that has its address
+     * @param processes takes the directory, and what to do when the process ends
      */
     PoolerDriver(
             Path directory,
             String topic,
-            Optional<Path> timerProgram,
+            BiFunction<Path, Runnable, PoolerProcess> processes,
             LoopClock clock,
             Problems problems) {
         this.directory = directory;
@@ -118,7 +120,7 @@ final class PoolerDriver {
         this.clock = clock;
         this.problems = problems;
         this.dumps = new DumpWatch(topic, problems);
-        this.process = new PoolerProcess(directory, timerProgram, () -> clock.execute(this::pass));
+        this.process = processes.apply(directory, () -> clock.execute(this::pass));
     }
 
     /**
@@ -129,6 +131,10 @@ final class PoolerDriver {
         goal = wanted;
         looked = true;
         return staysOff ? Future.succeededFuture(Seen.DOWN) : pass();
+    }
+
+    Future<?> outliveAgent() {
+        return thread.call(() -> problems.attempt(topic, process::outliveAgent), clock::execute);
     }
 
     Set<Privileges.Pool> pools() {
@@ -153,7 +159,10 @@ final class PoolerDriver {
                                 && now.route().state() == Route.State.SERVES)
                 .map(now ->
                         new PoolerLoginCheck.Way(
-                                now.listen(), now.database(), program.authQuery(), now.route()));
+                                now.settings().address(),
+                                now.database(),
+                                program.authQuery(),
+                                now.route()));
     }
 
     /** Returns the transactions that are still open after {@code limit}. Never fails. */

@@ -6,6 +6,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.files.AtomicFiles;
+import io.kumki.common.files.ForeignText;
 import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.PemFile;
 import java.io.IOException;
@@ -308,7 +309,7 @@ final class SharedFiles {
         problems.list(HBA_PROBLEM, translation.untranslated());
     }
 
-    private String settings(Inputs in, PoolerVersions.Range range) {
+    private String settings(Inputs in, PoolerVersions.Range range) throws IOException {
         PgBouncerProgram installed = range.oldest();
         Map<String, String> values = new TreeMap<>(WaitLimits.AROUND_A_CHANGE);
         values.put("server_reset_query", SessionReset.query(range.newest()));
@@ -328,8 +329,14 @@ final class SharedFiles {
         values.putAll(in.settings().parameters());
         StringBuilder text = new StringBuilder(DEFAULTS);
         for (Map.Entry<String, String> value : values.entrySet()) {
+            boolean pem = value.getKey().contains("_tls_") && value.getKey().endsWith("_file");
+            if (pem && in.settings().sidecar().isPresent() && !value.getValue().isEmpty()) {
+                // a sidecar sees only this directory
+                write(value.getKey(), ForeignText.read(Path.of(value.getValue())));
+                value.setValue(directory.resolve(value.getKey()).toString());
+            }
             text.append(value.getKey()).append(" = ").append(value.getValue()).append('\n');
-            if (value.getKey().contains("_tls_") && value.getKey().endsWith("_file")) {
+            if (pem) {
                 // a renewed certificate changes the text, which causes a reload
                 text.append("; of ")
                         .append(new PemFile(value.getKey(), Path.of(value.getValue())).stamp())

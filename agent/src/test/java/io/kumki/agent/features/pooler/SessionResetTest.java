@@ -70,6 +70,7 @@ class SessionResetTest {
                 "pgbouncer",
                 new HostPort("127.0.0.1", 6432),
                 Optional.empty(),
+                Optional.empty(),
                 Duration.ofSeconds(2),
                 Duration.ZERO,
                 Optional.empty(),

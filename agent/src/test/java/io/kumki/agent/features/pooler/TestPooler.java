@@ -43,12 +43,13 @@ final class TestPooler implements AutoCloseable {
                         program.toString(),
                         listen,
                         Optional.empty(),
+                        Optional.empty(),
                         Duration.ofSeconds(2),
                         Duration.ZERO,
                         Optional.empty(),
                         new TreeMap<>(Map.of("pool_mode", mode, "default_pool_size", "1")));
         files = new SharedFiles(directory, problems, Optional.empty());
-        process = new PoolerProcess(home, Optional.empty(), () -> {});
+        process = new DetachedPooler(home, Optional.empty(), () -> {});
     }
 
     static void require(Path program) {
