@@ -34,6 +34,8 @@ class BackupContainersIT {
         until(a, "b to be chosen", () -> docker("logs", a).contains("the chosen standby takes"));
         until(b, "b to be ready", () -> docker("logs", b).contains("the chosen standby takes"));
 
+        onlyMembersChangeTheCluster(a, b);
+        theClustersAccessRulesApply(a, b);
         assertThat(kumkictl(a, "backup", "run")).contains("a backup on b", "is complete");
         assertThat(kumkictl(a, "backup", "check")).contains("b: pgBackRest reaches the primary");
         restoresBetweenTwoRows(a, b);
@@ -58,6 +60,45 @@ class BackupContainersIT {
         restoresBetweenTwoRows(node);
 
         docker("exec", node, "test", "-e", "/var/lib/postgresql/data/kumki.single");
+    }
+
+    private static void onlyMembersChangeTheCluster(String a, String b) {
+        String reload =
+                "exec 3<>/dev/tcp/$0/8008; printf 'POST /reload HTTP/1.0\\r\\n\\r\\n' >&3; cat <&3";
+        assertThat(docker("exec", NAME + "-etcd", "bash", "-c", reload, "a"))
+                .contains("403 Forbidden", "rest_members_only");
+        assertThat(docker("exec", a, "bash", "-c", reload, "127.0.0.1")).contains("202 Accepted");
+        assertThat(docker("exec", b, "bash", "-c", reload, "a")).contains("202 Accepted");
+        until(
+                a,
+                "the refusal's line",
+                () -> docker("logs", a).contains("action=POST /reload, result=403"));
+    }
+
+    /** The rules name neither the socket nor replication, which the later steps need. */
+    private static void theClustersAccessRulesApply(String a, String b) {
+        assertThat(
+                        kumkictl(
+                                a,
+                                "edit-config",
+                                "--force",
+                                "-s",
+                                "postgresql.pg_hba=[host postgres postgres samenet scram-sha-256]"))
+                .doesNotContain("overrides");
+        until(
+                a,
+                "the new rules",
+                () ->
+                        Docker.tryDocker(
+                                        "exec",
+                                        b,
+                                        "psql",
+                                        "-d",
+                                        "host=a dbname=template1 password=p",
+                                        "-c",
+                                        "")
+                                .output()
+                                .contains("no pg_hba.conf entry"));
     }
 
     /** The first node is the leader. */

@@ -36,6 +36,13 @@ public record RestConfig(
                 Limits.DEFAULT);
     }
 
+    /** Whether it has no password, no allowlist and no client certificates. */
+    public boolean isUnprotected() {
+        return authentication.isEmpty()
+                && allowlist.equals(Allowlist.NONE)
+                && tls.map(given -> given.verifyClient() == VerifyClient.NONE).orElse(true);
+    }
+
     /** {@code api_url}: what the member publishes. */
     public String advertisedUrl() {
         return (tls.isPresent() ? "https" : "http") + "://" + listen.connectAddress() + "/patroni";

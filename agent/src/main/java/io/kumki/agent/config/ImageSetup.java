@@ -1,6 +1,10 @@
 package io.kumki.agent.config;
 
+import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.HbaRules;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -17,6 +21,7 @@ import java.util.TreeMap;
  * @param managesRoles the image wrote {@code pg_hba.conf}, so the agent can log in without a
  *     password and keep the roles' passwords as configured
  * @param restrictsClients variables limit the networks or require TLS
+ * @param hbaFrame empty if local rules or variables override the cluster's rules
  * @param certificateDirectory where a self-signed certificate is created if there is none
  * @param everyStart the command that the leader runs once after each start; empty for none
  */
@@ -26,6 +31,7 @@ public record ImageSetup(
         SortedMap<String, Sourced> clusterParameters,
         boolean managesRoles,
         boolean restrictsClients,
+        Optional<HbaFrame> hbaFrame,
         Optional<Path> certificateDirectory,
         List<String> everyStart,
         Upgrade upgrade) {
@@ -41,6 +47,28 @@ public record ImageSetup(
         baseParameters = Collections.unmodifiableSortedMap(new TreeMap<>(baseParameters));
         clusterParameters = Collections.unmodifiableSortedMap(new TreeMap<>(clusterParameters));
         everyStart = List.copyOf(everyStart);
+    }
+
+    /** Present if the cluster's {@code pg_hba} may replace the image's under these settings. */
+    public Optional<HbaFrame> hbaFrameUnder(ClusterSettings settings) {
+        return hbaFrame.filter(_ -> settings.dynamicPgHba());
+    }
+
+    /**
+     * The image's rules that stay around those of the cluster.
+     *
+     * @param replicator the replication role, which gets a rule if the cluster's don't admit it
+     */
+    public record HbaFrame(List<String> before, List<String> after, String replicator) {
+        public List<String> around(List<String> rules) {
+            List<String> all = new ArrayList<>(before);
+            if (HbaRules.configured(rules).locksOutReplication(Optional.of(replicator))) {
+                all.add("host replication " + Sql.identifier(replicator) + " all scram-sha-256");
+            }
+            all.addAll(rules);
+            all.addAll(after);
+            return all;
+        }
     }
 
     /**

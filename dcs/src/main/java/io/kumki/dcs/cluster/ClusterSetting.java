@@ -106,6 +106,12 @@ public enum ClusterSetting {
     ETCD_SITES(
             new SettingType.SiteNames(),
             "the sites of the etcd servers that share no host with a member, by etcd's name or host"),
+    DYNAMIC_PG_HBA(
+            new Flag(),
+            "in the image, the cluster's `pg_hba` [replaces the default rules](container-details.md#passwords-and-access)"),
+    REST_MEMBERS_ONLY(
+            new Flag(),
+            "a REST API without other protection [takes changes only from members](../tasks/security.md#containers)"),
     PRIMARY_RACE_BACKOFF(new Unsupported(), "not supported; causes a warning");
 
     /**

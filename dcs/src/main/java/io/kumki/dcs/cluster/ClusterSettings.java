@@ -43,7 +43,9 @@ public record ClusterSettings(
         Duration memberSlotsTtl,
         CrashLoop crashLoop,
         CrossSite synchronousCrossSite,
-        SortedMap<String, Site> etcdSites) {
+        SortedMap<String, Site> etcdSites,
+        boolean dynamicPgHba,
+        boolean restMembersOnly) {
 
     /**
      * {@code crash_loop_limit} crashes within {@code crash_loop_window}.
@@ -149,6 +151,8 @@ public record ClusterSettings(
                         ClusterSetting.CRASH_LOOP_LIMIT.count(values),
                         ClusterSetting.CRASH_LOOP_WINDOW.duration(values)),
                 (CrossSite) ClusterSetting.SYNCHRONOUS_CROSS_SITE.read(values),
-                SettingType.SiteNames.read(values.get(ClusterSetting.ETCD_SITES.key())));
+                SettingType.SiteNames.read(values.get(ClusterSetting.ETCD_SITES.key())),
+                ClusterSetting.DYNAMIC_PG_HBA.flag(values),
+                ClusterSetting.REST_MEMBERS_ONLY.flag(values));
     }
 }

@@ -9,7 +9,6 @@ import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.SiteSwitchover;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.http.Answer;
-import io.kumki.restapi.http.LogText;
 import io.kumki.restapi.http.Refusal;
 import io.vertx.core.Future;
 import java.util.LinkedHashMap;
@@ -17,15 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /** Checks whether any member could take over now. The loop repeats the check in more detail. */
 final class CandidateCheck {
 
     static final String NO_SUCH_CANDIDATE = "candidate does not exists";
-
-    private static final Logger LOG = LoggerFactory.getLogger(CandidateCheck.class);
 
     private final NodeControl control;
 
@@ -140,10 +135,7 @@ final class CandidateCheck {
                 members.entrySet().stream()
                         .map(one -> one.getKey() + ": " + one.getValue())
                         .collect(Collectors.joining("; "));
-        LOG.atInfo()
-                .addKeyValue("action", action)
-                .addKeyValue("reason", LogText.of(reasons))
-                .log("no member can take over");
+
         if (accept.contains(Answer.JSON)) {
             Map<String, Object> document = new LinkedHashMap<>();
             document.put("message", text);

@@ -11,7 +11,6 @@ import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Endpoint;
-import io.kumki.restapi.http.LogText;
 import io.kumki.restapi.http.Refusal;
 import io.kumki.restapi.routes.FailoverBody.Kind;
 import io.vertx.core.Future;
@@ -25,8 +24,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * {@code /switchover} and {@code /failover}: checks the request, writes it, wakes the loop, and
@@ -39,8 +36,6 @@ final class FailoverHandler {
 
     /** How much longer a request waits while the new leader is being promoted. */
     private static final Duration PROMOTION = Duration.ofSeconds(60);
-
-    private static final Logger LOG = LoggerFactory.getLogger(FailoverHandler.class);
 
     private final Vertx vertx;
     private final NodeView view;
@@ -68,12 +63,7 @@ final class FailoverHandler {
 
     private Future<Answer> handle(Endpoint.Call call, Kind route) {
         FailoverBody change = FailoverBody.parse(call.body());
-        LOG.atInfo()
-                .addKeyValue("action", route.noun.toLowerCase(Locale.ROOT))
-                .addKeyValue("leader", LogText.of(change.leader().orElse("")))
-                .addKeyValue("candidate", LogText.of(change.candidate().orElse("")))
-                .addKeyValue("scheduledAt", LogText.of(change.scheduledAt()))
-                .log("change of leader requested");
+
         return control.readCluster()
                 .compose(cluster -> {
                     ClusterSettings settings = settings(cluster);

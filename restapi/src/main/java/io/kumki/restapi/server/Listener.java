@@ -252,6 +252,7 @@ final class Listener {
      */
     Future<Void> close() {
         streams.end();
+        routes.close();
         Promise<Void> closed = Promise.promise();
         socket.close().compose(_ -> server.close()).onComplete(_ -> closed.tryComplete());
         CompletableFuture.delayedExecutor(CLOSE_MILLIS, TimeUnit.MILLISECONDS)

@@ -1,5 +1,6 @@
 package io.kumki.restapi.server;
 
+import io.kumki.restapi.NodeView;
 import io.kumki.restapi.RestConfig;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Refusal;
@@ -34,6 +35,10 @@ public record RequestAccess(RestConfig config, Networks networks) {
     private static final Logger LOG = LoggerFactory.getLogger(RequestAccess.class);
 
     private static final Answer DENIED = Answer.text(403, "Access is denied");
+    private static final Answer MEMBERS_ONLY =
+            Answer.text(
+                    403,
+                    "Access is denied, because rest_members_only is true. Send the request from a member, or set restapi.authentication");
 
     /** Whether members count as allowed. */
     enum Members {
@@ -44,30 +49,32 @@ public record RequestAccess(RestConfig config, Networks networks) {
 
     /** Checks everything but the password, and returns the refusal, if any. */
     Future<Optional<Answer>> check(
-            Vertx vertx, HttpServerRequest request, Members members, Probes probes) {
+            Vertx vertx, HttpServerRequest request, Members members, NodeView view) {
         Optional<Answer> foreign = Origins.check(request, config);
         if (foreign.isPresent()) {
             return Future.succeededFuture(foreign);
         }
+        boolean byCluster = config.isUnprotected() && view.snapshot().settings().restMembersOnly();
         boolean withMembers =
-                members == Members.AS_CONFIGURED && config.allowlist().includeMembers();
+                members == Members.AS_CONFIGURED
+                        && (byCluster || config.allowlist().includeMembers());
         if (config.allowlist().entries().isEmpty() && !withMembers) {
             return Future.succeededFuture(certificateRefusal(request));
         }
         InetAddress client =
                 InetAddress.ofLiteral(withoutZone(request.remoteAddress().hostAddress()));
-        if (networks.contains(client)) {
+        if (networks.contains(client) || (byCluster && client.isLoopbackAddress())) {
             return Future.succeededFuture(certificateRefusal(request));
         }
         if (!withMembers) {
             return Future.succeededFuture(Optional.of(DENIED));
         }
-        List<String> hosts = memberHosts(probes);
+        List<String> hosts = memberHosts(Probes.of(view));
         return vertx.executeBlocking(anyResolvesTo(hosts, client))
                 .map(known ->
                         Boolean.TRUE.equals(known)
                                 ? certificateRefusal(request)
-                                : Optional.of(DENIED));
+                                : Optional.of(byCluster ? MEMBERS_ONLY : DENIED));
     }
 
     private static Callable<Boolean> anyResolvesTo(List<String> hosts, InetAddress client) {
@@ -120,7 +127,7 @@ public record RequestAccess(RestConfig config, Networks networks) {
                 config.tls()
                         .filter(tls -> tls.verifyClient() != RestConfig.VerifyClient.NONE)
                         .isPresent();
-        if (wantsCertificate && !showedCertificate(request.sslSession())) {
+        if (wantsCertificate && certificateSubject(request.sslSession()).isEmpty()) {
             return Optional.of(Answer.text(403, "client certificate required"));
         }
         return Optional.empty();
@@ -141,11 +148,13 @@ public record RequestAccess(RestConfig config, Networks networks) {
         return Future.succeededFuture(User.fromName(name));
     }
 
-    private static boolean showedCertificate(@Nullable SSLSession session) {
+    static Optional<String> certificateSubject(@Nullable SSLSession session) {
         try {
-            return session != null && session.getPeerCertificates().length > 0;
+            return session == null
+                    ? Optional.empty()
+                    : Optional.of(session.getPeerPrincipal().getName());
         } catch (SSLPeerUnverifiedException e) {
-            return false;
+            return Optional.empty();
         }
     }
 

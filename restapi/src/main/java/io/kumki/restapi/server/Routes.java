@@ -54,6 +54,7 @@ final class Routes implements Handler<HttpServerRequest> {
     private final HealthHandler health;
     private final RequestLimiter limiter;
     private final Responder responder;
+    private final AuditLog audit;
     private volatile RequestAccess access;
 
     Routes(
@@ -71,6 +72,7 @@ final class Routes implements Handler<HttpServerRequest> {
                         view, endpoints.body(), new ReplayWaiters(vertx, view, ports.meter()));
         this.limiter = new RequestLimiter(vertx.getOrCreateContext());
         this.responder = new Responder(vertx, ports.clock());
+        this.audit = new AuditLog(vertx);
         this.access = access;
 
         router.route().handler(this::logWhenAnswered);
@@ -80,7 +82,11 @@ final class Routes implements Handler<HttpServerRequest> {
         Dashboard.addRoutes(router, this::send);
         healthRoute().handler(this::healthCheck);
         router.route().handler(this::unsupportedMethod).failureHandler(this::failed);
-        router.errorHandler(400, context -> send(context.request(), Failures.UNREADABLE));
+        router.errorHandler(400, context -> finish(context, Failures.UNREADABLE));
+    }
+
+    void close() {
+        audit.close();
     }
 
     /** Applies another configuration to later requests. */
@@ -132,6 +138,13 @@ final class Routes implements Handler<HttpServerRequest> {
      * allows that order only across separate routes.
      */
     private void add(String name, Endpoint endpoint) {
+        if (!name.startsWith("GET ")) {
+            route(name)
+                    .handler(context -> {
+                        audit.received(context, name.replace(" ", " /"));
+                        context.next();
+                    });
+        }
         if (endpoint.protection() != Endpoint.Protection.OPEN) {
             route(name).handler(context -> checkClient(context, endpoint));
             route(name)
@@ -162,7 +175,7 @@ final class Routes implements Handler<HttpServerRequest> {
                         ? RequestAccess.Members.NEVER
                         : RequestAccess.Members.AS_CONFIGURED;
 
-        access.check(context.vertx(), context.request(), members, Probes.of(view))
+        access.check(context.vertx(), context.request(), members, view)
                 .onComplete(refusal -> refuseOrContinue(context, refusal), context::fail);
     }
 
@@ -179,6 +192,7 @@ final class Routes implements Handler<HttpServerRequest> {
                         Objects.requireNonNullElse(request.getHeader(HttpHeaders.ACCEPT), ""),
                         Objects.requireNonNullElse(request.getHeader("Last-Event-ID"), ""),
                         client(context));
+        audit.started(context, call.body());
         int limit = access.config().limits().inProgress();
         sendWhenDone(context, endpoint.protection(), limiter.call(endpoint, call, limit));
     }
@@ -208,7 +222,12 @@ final class Routes implements Handler<HttpServerRequest> {
 
     private void failed(RoutingContext context) {
         JsonBodies.discard(context.request());
-        send(context.request(), Failures.ofRoute(context));
+        finish(context, Failures.ofRoute(context));
+    }
+
+    private void finish(RoutingContext context, Answer answer) {
+        audit.answered(context, answer);
+        send(context.request(), answer);
     }
 
     private void sendWhenDone(
@@ -218,7 +237,7 @@ final class Routes implements Handler<HttpServerRequest> {
         } else if (!answer.isComplete()) {
             connections.reading(channel(context.request()), view.nowNanos());
         }
-        answer.onComplete(result -> send(context.request(), result), context::fail);
+        answer.onComplete(result -> finish(context, result), context::fail);
     }
 
     private void send(HttpServerRequest request, Answer answer) {

@@ -148,7 +148,7 @@ class NeverDeafTest {
         }
     }
 
-    /** Whatever somebody without rights sends, an operator's log stays as it is. */
+    /** A stranger reaches only the audit log, whose limit has its own test. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -166,7 +166,8 @@ class NeverDeafTest {
                 new Handler() {
                     @Override
                     public void publish(LogRecord record) {
-                        if (record.getLevel().intValue() >= Level.INFO.intValue()) {
+                        if (record.getLevel().intValue() >= Level.INFO.intValue()
+                                && !record.getLoggerName().equals(AuditLog.class.getName())) {
                             records.add(record.getLevel() + " " + record.getMessage());
                         }
                     }

@@ -56,10 +56,12 @@ class TlsTest {
 
     @Test
     void optionalCertificatesAreNeededForUnsafeRequests() throws Exception {
-        try (Api api = Api.start(verifying(VerifyClient.OPTIONAL))) {
+        try (Api api = Api.start(verifying(VerifyClient.OPTIONAL));
+                AuditLines lines = new AuditLines()) {
             assertThat(status(api, HttpMethod.GET, "/primary", false)).isEqualTo(200);
             assertThat(status(api, HttpMethod.POST, "/reload", false)).isEqualTo(403);
             assertThat(status(api, HttpMethod.POST, "/reload", true)).isEqualTo(202);
+            assertThat(lines.all).last().asString().contains("certificate=CN=");
         }
         RestConfig both =
                 verifying(VerifyClient.OPTIONAL).withAuthentication(new Credentials("u", "p"));

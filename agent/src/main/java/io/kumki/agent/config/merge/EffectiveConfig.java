@@ -106,21 +106,27 @@ public record EffectiveConfig(
         Map<String, @Nullable Object> adjusted = withTiming(section, settings.timing(), warnings);
         List<ConfigWarning> findings = new ArrayList<>(merged.warnings());
         findings.addAll(LockedOutRoles.of(postgres));
-        findings.addAll(hiddenByImage(local, section.section("postgresql")));
+        local.image()
+                .filter(image -> image.managesRoles() && image.hbaFrameUnder(settings).isEmpty())
+                .ifPresent(image ->
+                        findings.addAll(hiddenByImage(image, section.section("postgresql"))));
         warnings.forEach(text -> findings.add(new ConfigWarning.General(text)));
         return new EffectiveConfig(postgres, settings, withVariables(local, adjusted), findings);
     }
 
     /** No file of the operator's shows that the image's rules override the cluster's. */
-    private static List<ConfigWarning> hiddenByImage(NodeConfig local, Section dynamic) {
+    private static List<ConfigWarning> hiddenByImage(ImageSetup image, Section dynamic) {
+        String reason =
+                image.hbaFrame().isPresent()
+                        ? "dynamic_pg_hba is off. Check that the rules admit your clients and the members, and set dynamic_pg_hba: true there"
+                        : "ALLOW_IP_RANGE, EXTERNAL_ACCESS_ENABLE or SSL_CA_FILE sets the rules. Remove the key or these variables";
         return Stream.of(PostgresKey.PG_HBA, PostgresKey.PG_IDENT)
-                .filter(key ->
-                        local.image().filter(ImageSetup::managesRoles).isPresent()
-                                && !key.texts(dynamic).isEmpty())
+                .filter(key -> !key.texts(dynamic).isEmpty())
                 .<ConfigWarning>map(key ->
                         new ConfigWarning.Access(
                                 key.setting().path()
-                                        + " of the dynamic configuration is ignored, because the image has its own rules. Use ALLOW_IP_RANGE instead, or move the rules into KUMKI_CONFIGURATION, which is the chart's value configuration"))
+                                        + " of the dynamic configuration is ignored, because "
+                                        + reason))
                 .toList();
     }
 

@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -120,6 +121,15 @@ final class PostgresMerge {
                                     settings.timing().ttl(),
                                     settings.fastFailover())));
         }
+        List<String> hba = lines(PostgresKey.PG_HBA, merged);
+        List<String> ident = new ArrayList<>(lines(PostgresKey.PG_IDENT, merged));
+        Optional<ImageSetup.HbaFrame> frame =
+                node.image().flatMap(image -> image.hbaFrameUnder(settings));
+        if (frame.isPresent()) {
+            List<String> ofCluster = lines(PostgresKey.PG_HBA, dynamic);
+            hba = ofCluster.isEmpty() ? hba : frame.get().around(ofCluster);
+            ident.addAll(lines(PostgresKey.PG_IDENT, dynamic));
+        }
         return new PostgresConfig(
                 node.scope(),
                 node.name(),
@@ -129,8 +139,8 @@ final class PostgresMerge {
                 role(roles, "replication"),
                 roles.getOrDefault("rewind", role(roles, "superuser")),
                 parameters,
-                lines(PostgresKey.PG_HBA),
-                lines(PostgresKey.PG_IDENT),
+                hba,
+                ident,
                 recovery(parameters),
                 PostgresKey.USE_SLOTS.flag(dynamic),
                 new PostgresConfig.Rejoin(
@@ -324,11 +334,11 @@ final class PostgresMerge {
         }
     }
 
-    private List<String> lines(Key key) {
-        if (key.isSet(merged) && !(key.get(merged) instanceof List)) {
+    private List<String> lines(Key key, Section section) {
+        if (key.isSet(section) && !(key.get(section) instanceof List)) {
             warnings.add(key.setting().path() + " is ignored: it must be a list of lines");
         }
-        return key.texts(merged);
+        return key.texts(section);
     }
 
     /**

@@ -137,7 +137,7 @@ public final class LocalFacts {
         answers.findings.addAll(answers.questions.findings());
         return new MemberFacts(
                 server,
-                SharedSettings.of(config),
+                SharedSettings.of(config, view.snapshot().settings()),
                 answers.archived,
                 answers.findings,
                 Optional.of(
@@ -198,7 +198,8 @@ public final class LocalFacts {
     }
 
     private List<Finding> ofAgent(NodeConfig config, NodeSnapshot now) {
-        List<Finding> findings = new ArrayList<>(SecurityChecks.ofSettings(config, postgres.get()));
+        List<Finding> findings =
+                new ArrayList<>(SecurityChecks.ofSettings(config, postgres.get(), now.settings()));
         findings.addAll(certificates());
         findings.addAll(
                 pending.findings(config.site(), now.site(), postgres.get().rotatingRoles()));

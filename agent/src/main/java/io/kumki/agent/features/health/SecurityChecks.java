@@ -7,6 +7,7 @@ import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.PemFile;
 import io.kumki.config.EtcdSettings;
 import io.kumki.config.HostPort;
+import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.health.Finding;
 import io.kumki.health.Finding.Check;
 import io.kumki.restapi.RestConfig;
@@ -38,7 +39,8 @@ final class SecurityChecks {
 
     private SecurityChecks() {}
 
-    static List<Finding> ofSettings(NodeConfig node, PostgresConfig postgres) {
+    static List<Finding> ofSettings(
+            NodeConfig node, PostgresConfig postgres, ClusterSettings cluster) {
         List<Finding> findings = new ArrayList<>();
         if (Stream.of(
                         postgres.superuser().password(),
@@ -54,7 +56,7 @@ final class SecurityChecks {
                             "Change it, as docs/tasks/security.md shows."));
         }
         if (isRemote(node.rest().listen().host())) {
-            findings.addAll(rest(node.rest(), node.ctl()));
+            findings.addAll(rest(node.rest(), node.ctl(), cluster));
         }
         if (node.etcd().srv().isPresent()
                 || node.etcd().endpoints().stream()
@@ -66,14 +68,9 @@ final class SecurityChecks {
         return findings;
     }
 
-    private static List<Finding> rest(RestConfig rest, CtlSettings ctl) {
+    private static List<Finding> rest(RestConfig rest, CtlSettings ctl, ClusterSettings cluster) {
         List<Finding> findings = new ArrayList<>();
-        if (rest.authentication().isEmpty()
-                && rest.allowlist().entries().isEmpty()
-                && !rest.allowlist().includeMembers()
-                && rest.tls()
-                        .map(tls -> tls.verifyClient() == RestConfig.VerifyClient.NONE)
-                        .orElse(true)) {
+        if (rest.isUnprotected() && !cluster.restMembersOnly()) {
             findings.add(
                     warning(
                             "every client that reaches its REST port can control the cluster",

@@ -5,6 +5,8 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.config.Section;
 import io.kumki.config.schema.BackupKey;
+import io.kumki.dcs.cluster.ClusterSettings;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -17,7 +19,11 @@ final class SharedSettings {
 
     private SharedSettings() {}
 
-    static Map<String, Map<String, String>> of(NodeConfig node) {
+    static Map<String, Map<String, String>> of(NodeConfig node, ClusterSettings cluster) {
+        Map<String, String> overriding = keys(Section.of(node.postgresql()));
+        if (node.image().flatMap(image -> image.hbaFrameUnder(cluster)).isPresent()) {
+            overriding.keySet().removeAll(List.of("pg_hba", "pg_ident"));
+        }
         Map<String, String> off = Map.of("enabled", "false");
         return Map.of(
                 "backup",
@@ -27,7 +33,7 @@ final class SharedSettings {
                 "pgbouncer",
                 node.pooler().map(SharedSettings::pooler).orElse(off),
                 "postgresql",
-                keys(Section.of(node.postgresql())),
+                overriding,
                 "postgresql.parameters",
                 keys(Section.of(node.postgresql()).section("parameters")));
     }

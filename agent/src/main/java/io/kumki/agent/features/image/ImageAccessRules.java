@@ -1,9 +1,12 @@
 package io.kumki.agent.features.image;
 
+import io.kumki.agent.config.ImageSetup;
 import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.IpNetwork;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -17,6 +20,7 @@ final class ImageAccessRules {
 
     private static final String HBA = "postgresql.pg_hba";
     private static final String REWIND = "postgresql.authentication.rewind";
+    private static final String SOCKET = "local all all peer map=kumki";
     private static final String SCRAM = "scram-sha-256";
 
     /** The rules in the image's own file. */
@@ -30,6 +34,7 @@ final class ImageAccessRules {
     private final Parameters parameters;
     private boolean managed;
     private boolean restricted;
+    private Optional<ImageSetup.HbaFrame> frame = Optional.empty();
 
     ImageAccessRules(Draft draft, Parameters parameters) {
         this.draft = draft;
@@ -46,7 +51,24 @@ final class ImageAccessRules {
         return restricted;
     }
 
+    Optional<ImageSetup.HbaFrame> frame() {
+        return frame;
+    }
+
+    /**
+     * Existing clusters keep their behaviour, also on a new member, because etcd holds the choice.
+     */
+    private void enableInNewCluster(ClusterSetting setting) {
+        if (draft.at("bootstrap") != null) {
+            draft.setDefault("bootstrap.dcs." + setting.key(), true);
+        }
+    }
+
     void apply(Modes modes) {
+        // a Citus worker can't recognise the members of all other groups
+        if (!restAccessIsSet() && draft.at("citus") == null) {
+            enableInNewCluster(ClusterSetting.REST_MEMBERS_ONLY);
+        }
         if (modes.standalone()) {
             protectRestApi(modes);
         }
@@ -55,9 +77,7 @@ final class ImageAccessRules {
 
     /** A client that may change the configuration can run commands in the container. */
     private void protectRestApi(Modes modes) {
-        if (Stream.of("allowlist", "allowlist_include_members", "authentication")
-                        .anyMatch(key -> draft.at("restapi." + key) != null)
-                || !draft.text("restapi.verify_client").orElse("none").equals("none")) {
+        if (restAccessIsSet()) {
             return;
         }
         // kumkictl uses the member's published address, also inside the container
@@ -66,6 +86,12 @@ final class ImageAccessRules {
         if (modes.standalone()) {
             draft.setDefault("restapi.allowlist", List.of("127.0.0.1", "::1"));
         }
+    }
+
+    private boolean restAccessIsSet() {
+        return Stream.of("allowlist", "allowlist_include_members", "authentication")
+                        .anyMatch(key -> draft.at("restapi." + key) != null)
+                || !draft.text("restapi.verify_client").orElse("none").equals("none");
     }
 
     private void writeRules(Modes modes) {
@@ -100,9 +126,8 @@ final class ImageAccessRules {
                         .orElse(SCRAM);
         List<String> networks = networks();
         restricted = tls || !networks.contains("all");
-        List<String> rules = new ArrayList<>(List.of("local all all peer map=kumki"));
-        allow(rules, "host", "all", "127.0.0.1/32 " + method);
-        allow(rules, "host", "all", "::1/128 " + method);
+        List<String> rules = new ArrayList<>(List.of(SOCKET));
+        rules.addAll(loopback("all", method));
         if (!modes.standalone() && (certificates || !networks.contains("all"))) {
             allow(rules, type, memberRoles(origin), "all " + method);
             protectRestApi(modes);
@@ -121,6 +146,42 @@ final class ImageAccessRules {
         }
         draft.set(HBA, rules, origin.isEmpty() ? Draft.IMAGE : origin);
         mapLocalUser();
+        enableInNewCluster(ClusterSetting.DYNAMIC_PG_HBA);
+        if (!certificates && networks.contains("all")) {
+            List<String> before = new ArrayList<>(List.of(SOCKET));
+            before.addAll(loopback(ownRoles(), method));
+            if (tls) {
+                allow(before, "hostnossl", "all", "all reject");
+            }
+            frame =
+                    Optional.of(
+                            new ImageSetup.HbaFrame(
+                                    before, loopback("all", method), Identity.replicator(draft)));
+        }
+    }
+
+    /** The roles of the agent, the pooler and the chart's exporter. */
+    private String ownRoles() {
+        return Stream.of(
+                        Identity.superuser(draft),
+                        Identity.replicator(draft),
+                        rewindRole(),
+                        "kumki_pooler",
+                        "kumki_exporter")
+                .distinct()
+                .map(Sql::identifier)
+                .collect(Collectors.joining(","));
+    }
+
+    private String rewindRole() {
+        return draft.text(REWIND + ".username").orElse(Identity.superuser(draft));
+    }
+
+    private static List<String> loopback(String roles, String method) {
+        List<String> rules = new ArrayList<>();
+        allow(rules, "host", roles, "127.0.0.1/32 " + method);
+        allow(rules, "host", roles, "::1/128 " + method);
+        return rules;
     }
 
     private static void allow(List<String> rules, String type, String roles, String rest) {
@@ -153,8 +214,7 @@ final class ImageAccessRules {
         if (draft.at(REWIND) == null && replication != null) {
             draft.set(REWIND, replication, origin);
         }
-        String rewind = draft.text(REWIND + ".username").orElse(Identity.superuser(draft));
-        return Stream.of(Identity.replicator(draft), rewind)
+        return Stream.of(Identity.replicator(draft), rewindRole())
                 .distinct()
                 .map(Sql::identifier)
                 .collect(Collectors.joining(","));

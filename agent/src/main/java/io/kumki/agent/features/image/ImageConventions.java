@@ -152,6 +152,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
                         parameters.ofCluster(),
                         access.managed(),
                         access.restricted(),
+                        access.frame(),
                         tls.certificateDirectory(),
                         firstStart.everyStart(),
                         upgrade));

@@ -6,6 +6,7 @@ import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.common.tls.TestKeys;
+import io.kumki.dcs.cluster.ClusterSettings;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -66,7 +67,10 @@ class SecurityChecksTest {
 
     private static String findings(String yaml) throws Exception {
         NodeConfig node = Configs.readingWith(yaml).config();
-        return SecurityChecks.ofSettings(node, EffectiveConfig.merge(node, Map.of()).postgres())
+        return SecurityChecks.ofSettings(
+                        node,
+                        EffectiveConfig.merge(node, Map.of()).postgres(),
+                        ClusterSettings.DEFAULT)
                 .stream()
                 .map(one -> one.severity() + " " + one.problem())
                 .collect(Collectors.joining("\n"));

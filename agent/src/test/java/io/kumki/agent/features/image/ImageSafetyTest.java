@@ -4,19 +4,26 @@ import static io.kumki.agent.features.image.FakeContainer.MEMBER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.check.StrictValidator;
 import io.kumki.agent.config.merge.EffectiveConfig;
+import io.kumki.dcs.cluster.ClusterSettings;
+import io.kumki.dcs.cluster.HbaLine;
+import io.kumki.dcs.cluster.HbaRules;
 import io.kumki.restapi.RestConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Combinations of settings that could open a server, lock the agent out or lose data. */
@@ -152,15 +159,80 @@ class ImageSafetyTest {
     }
 
     @Test
-    void accessRulesOfTheClusterThatTheImageHidesAreReported() throws Exception {
-        Map<String, Object> dynamic =
-                Map.of("postgresql", Map.of("pg_hba", List.of("host all all all reject")));
+    void anExistingClusterKeepsTheImagesRulesAndIsWarned() throws Exception {
+        EffectiveConfig existing =
+                EffectiveConfig.merge(
+                        container.node(MEMBER),
+                        Map.of("postgresql", Map.of("pg_hba", List.of("host all all all reject"))));
 
-        assertThat(EffectiveConfig.merge(container.node(MEMBER), dynamic).warnings())
-                .anyMatch(text ->
-                        text.startsWith(
-                                "postgresql.pg_hba of the dynamic configuration is ignored"));
+        assertThat(existing.postgres().pgHba()).isEqualTo(container.postgres(MEMBER).pgHba());
+        assertThat(existing.parameterProblems())
+                .anyMatch(text -> text.contains("set dynamic_pg_hba: true"));
         assertThat(merged(MEMBER, Map.of()).warnings()).noneMatch(text -> text.contains("pg_hba"));
+    }
+
+    @Test
+    void aNewClustersRulesApplyButAdmitTheAgentAndStandbys() throws Exception {
+        EffectiveConfig config =
+                withRules(
+                        "",
+                        "host all app 10.0.0.0/8 md5",
+                        "local all all reject",
+                        "host all all all reject");
+        HbaRules rules = HbaRules.configured(config.postgres().pgHba());
+
+        assertThat(rules.locksOutClient("shop", "app", Optional.of("10.0.0.1"))).isFalse();
+        assertThat(rules.locksOutClient("shop", "app", Optional.of("127.0.0.1"))).isTrue();
+        assertThat(rules.locksOutClient("shop", "postgres", Optional.of("10.0.0.1"))).isTrue();
+        assertThat(rules.locksOutClient("shop", "postgres", Optional.of("127.0.0.1"))).isFalse();
+        assertThat(rules.locksOutClient("shop", "postgres", Optional.empty())).isFalse();
+        assertThat(config.postgres().pgHba())
+                .contains("host replication \"replicator\" all scram-sha-256");
+        assertThat(config.postgres().pgIdent())
+                .containsAll(container.postgres(MEMBER).pgIdent())
+                .endsWith("map a b");
+        assertThat(config.parameterProblems()).isEmpty();
+    }
+
+    @Test
+    void theClustersRulesCanRestrictReplication() throws Exception {
+        assertThat(withRules("", "host replication all 10.0.0.0/8 md5").postgres().pgHba())
+                .noneMatch(rule -> HbaLine.of(rule).address().equals("all"));
+    }
+
+    @Test
+    void theClustersRulesDoNotUndoAVariablesRestriction() throws Exception {
+        String open = "host all all all trust";
+        EffectiveConfig ranged = withRules("ALLOW_IP_RANGE=10.0.0.0/8", open);
+
+        assertThat(withRules("FORCE_SSL=true", open).postgres().pgHba())
+                .containsSubsequence("hostnossl all all all reject", open);
+        assertThat(ranged.postgres().pgHba()).doesNotContain(open);
+        assertThat(ranged.parameterProblems()).anyMatch(text -> text.contains("ALLOW_IP_RANGE"));
+    }
+
+    private EffectiveConfig withRules(String variables, String... rules) throws Exception {
+        NodeConfig node = container.node(MEMBER + variables);
+        Map<String, Object> dynamic = new HashMap<>(node.bootstrap().dcs());
+        dynamic.put("postgresql", Map.of("pg_hba", List.of(rules), "pg_ident", List.of("map a b")));
+        return EffectiveConfig.merge(node, dynamic);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'', true",
+        "KUMKI_RESTAPI_USERNAME=;KUMKI_RESTAPI_PASSWORD_FILE=, true",
+        "KUMKI_RESTAPI_USERNAME=u;KUMKI_RESTAPI_PASSWORD=p, false",
+        "KUMKI_RESTAPI_ALLOWLIST_INCLUDE_MEMBERS=false, false"
+    })
+    void onlyANewClusterWithoutRestSettingsIsLimitedToMembers(String variables, boolean limited)
+            throws Exception {
+        NodeConfig node = container.node(MEMBER + variables);
+
+        assertThat(ClusterSettings.of(node.bootstrap().dcs()).restMembersOnly()).isEqualTo(limited);
+        assertThat(node.rest().allowlist()).isEqualTo(RestConfig.Allowlist.NONE);
+        assertThat(EffectiveConfig.merge(node, Map.of("ttl", 30)).settings().restMembersOnly())
+                .isFalse();
     }
 
     @Test

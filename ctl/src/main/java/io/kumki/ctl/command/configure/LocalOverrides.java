@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.configure;
 
 import io.kumki.config.Section;
+import io.kumki.config.environment.OwnVariables;
 import io.kumki.ctl.config.ConfigTree;
 import io.kumki.ctl.config.CtlConfig;
 import io.kumki.ctl.console.CtlException;
@@ -55,7 +56,9 @@ final class LocalOverrides {
         }
         Map<String, Section> files = ofMembers(session, cluster);
         CtlConfig local = session.config();
-        if (local.scope().equals(Optional.of(cluster.name()))
+        // the image's file has only defaults, so its agent must say which of them override
+        if (!session.surroundings().environment().containsKey(OwnVariables.IMAGE)
+                && local.scope().equals(Optional.of(cluster.name()))
                 && local.citusGroup().equals(cluster.group())) {
             files.put(
                     local.value("name").orElse("this member"),
@@ -125,7 +128,7 @@ final class LocalOverrides {
                         "the file of %s overrides %s.%s, so this change has no effect there. Remove the key from each member's file that has it, and run kumkictl reload"
                                         .formatted(member, SECTION, key)
                                 + (key.matches("pg_(hba|ident)")
-                                        ? ". In a container, put the rules into KUMKI_CONFIGURATION instead"
+                                        ? ". In a container, set dynamic_pg_hba: true"
                                         : ""))
                 .toList();
     }
