@@ -6,7 +6,15 @@ ARG PG_MAJOR=17
 # Each becomes the package postgresql-PG_MAJOR-NAME.
 ARG EXTENSIONS="cron decoderbufs pgaudit pgvector repack wal2json"
 
-# The packages come first, so that a missing one is reported before Maven runs.
+# The arguments of other images, which Docker would otherwise ignore.
+FROM ${BASE} AS arguments
+ARG PG_MAJOR
+ARG POSTGRES_MAJOR_VERSION POSTGIS_MAJOR_VERSION POSTGIS_MINOR_VERSION POSTGIS_MINOR_RELEASE \
+    DISTRO IMAGE_VERSION IMAGE_VARIANT GENERATE_ALL_LOCALE LANGS BUILD_TIMESCALE TIMESCALE_VERSION
+COPY packaging/image/check-arguments /
+RUN /check-arguments
+
+# The packages come early, so that a missing one is reported before Maven runs.
 FROM ${BASE} AS base
 ARG PG_MAJOR
 ARG EXTENSIONS
@@ -56,7 +64,7 @@ ARG CITUS_KEY_FINGERPRINT=
 COPY packaging/image/install-citus /opt/kumki/image/
 RUN /opt/kumki/image/install-citus
 
-FROM ${BASE} AS sources
+FROM arguments AS sources
 ARG STAGE=build
 LABEL io.kumki.stage=$STAGE
 COPY . /src
@@ -132,6 +140,8 @@ RUN set -eu; \
     chmod 1777 /var/log/pgbackrest /var/lib/pgbackrest; \
     install -d -m 1777 /var/spool/pgbackrest /opt/archivedir /usr/local/openerp/backups; \
     ln -s /opt/kumki/bin/kumki /opt/kumki/bin/kumkictl /opt/kumki/image/healthcheck.sh /usr/local/bin/; \
+    mkdir -p /opt/container/entrypoint.d/scripts/runtime; \
+    ln -s /opt/kumki/image/healthcheck.sh /opt/container/entrypoint.d/scripts/runtime/; \
     for name in psql pg_dump pg_dumpall pg_restore pg_isready createdb dropdb createuser vacuumdb; do \
         ln -s /opt/kumki/image/client "/usr/local/bin/$name"; \
     done

@@ -290,6 +290,21 @@ class ImageIT {
                 .doesNotContainIgnoringCase("secret");
     }
 
+    @Test
+    void anotherImagesBuildArgumentsAreAnsweredWithOurs() {
+        Result build =
+                Docker.tryDocker(
+                        ("build --force-rm --target arguments --build-arg POSTGRES_MAJOR_VERSION=13 --build-arg BUILD_TIMESCALE=true --build-arg DISTRO=debian --build-arg BASE="
+                                        + Docker.BASE
+                                        + " ..")
+                                .split(" ", -1));
+
+        assertThat(build.exitCode()).as(build.output()).isNotZero();
+        assertThat(build.output())
+                .contains("set PG_MAJOR", "add timescaledb to EXTENSIONS")
+                .doesNotContain("ERROR: DISTRO");
+    }
+
     /** Before anything is built. */
     @Test
     @Tag("manual")

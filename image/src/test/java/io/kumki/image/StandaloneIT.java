@@ -57,13 +57,19 @@ class StandaloneIT {
         script(
                 "2.sh",
                 "if pg_isready -h localhost; then exit 1; fi\npsql -U \"$POSTGRES_USER\" -d \"$POSTGRES_DB\" -c 'INSERT INTO t VALUES (2)'");
+        script(
+                "3.sh",
+                Files.readAllLines(Path.of("../docs/reference/container-details.md")).stream()
+                        .filter(line -> line.contains("CREATE USER openerp"))
+                        .findFirst()
+                        .orElseThrow());
         String node =
                 healthy(
                         containers.run(
                                 "first",
                                 withScripts() + " -m 1g",
                                 ADMIN
-                                        + "POSTGRES_PASSWORD=old SCHEMA_NAME=s ALL_DATABASES=TRUE POSTGRES_MULTIPLE_EXTENSIONS=vector DEFAULT_COLLATION=en_US.utf8 FORCE_SSL=TRUE",
+                                        + "POSTGRES_PASSWORD=old OPENERP_PGSQL_PASSWD=erp SCHEMA_NAME=s ALL_DATABASES=TRUE POSTGRES_MULTIPLE_EXTENSIONS=vector DEFAULT_COLLATION=en_US.utf8 FORCE_SSL=TRUE",
                                 " -c work_mem=8MB"));
         assertThat(
                         sql(
@@ -76,6 +82,13 @@ class StandaloneIT {
         assertThat(login(node, "host=first password=old sslmode=require").output()).isEqualTo("3");
         assertThat(login(node, "host=first password=old sslmode=disable").output())
                 .contains("no pg_hba.conf entry");
+        assertThat(sql(node, "host=first dbname=app user=openerp password=erp", "SELECT user"))
+                .isEqualTo("openerp");
+        docker(
+                "exec",
+                node,
+                "/opt/container/entrypoint.d/scripts/runtime/healthcheck.sh",
+                "postgresql");
         docker("exec", node, "kumkictl", "edit-config", "--force", "-p", "jit=off");
         until(
                 node,

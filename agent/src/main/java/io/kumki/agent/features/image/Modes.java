@@ -181,6 +181,14 @@ final class Modes {
         Path path =
                 Path.of(variables.getOrDefault("PGBACKREST_REPO1_PATH", "/var/lib/pgbackrest"))
                         .toAbsolutePath();
+        if (draft.at("backup.stanza") == null
+                && !"default".equals(draft.at("scope"))
+                && Files.exists(path.resolve("backup/default/backup.info"))) {
+            draft.warn(
+                    "the repository "
+                            + path
+                            + " has the stanza \"default\", but this cluster's stanza is its scope. Set PGBACKREST_STANZA to default to continue those backups, or else to the scope");
+        }
         // other members can't reach the node's own volume, and it is lost together with the data
         if (!elsewhere
                 && (!container.inVolume(path)

@@ -57,6 +57,53 @@ class OtherImagesTest {
                 .contains(remedy);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "a member, scope: postgres-cluster",
+        "a member that coordinates, group: 0",
+        "a member of a worker group, group: 1",
+        "the superuser docker and the database gis, --database=gis"
+    })
+    void theManualsTranslationsWork(String example, String result) throws Exception {
+        container.write("pg/lib/citus.so", "");
+        String[] cells =
+                Files.readString(FakeContainer.TOP.resolve("docs/reference/container-details.md"))
+                        .replace("`", "")
+                        .lines()
+                        .filter(line -> line.startsWith("| " + example + " |"))
+                        .findFirst()
+                        .orElseThrow()
+                        .replace(' ', ';')
+                        .split("\\|", -1);
+        String variables = cells[2] + cells[3];
+        if (example.startsWith("a member")) {
+            assertThat(container.load(cells[2]).problems().toString())
+                    .containsPattern("KUMKI_ETCD3_HOSTS|CITUS_GROUP");
+            variables += "KUMKI_ETCD3_HOSTS=e:1;POSTGRES_PASSWORD=p;REPLICATION_PASS=r";
+        }
+
+        assertThat(container.load(variables).problems()).isEmpty();
+        assertThat(container.dryRun(variables)).contains(result);
+    }
+
+    @Test
+    void anotherImagesStanzaIsNamedUntilOneIsChosen() throws Exception {
+        String backups =
+                "BACKUP_ENABLED=true;PGBACKREST_CONFIG=~/conf;PGBACKREST_REPO1_PATH=~/repo;";
+        assertThat(container.load(backups).warnings()).isEmpty();
+        container.write("repo/backup/default/backup.info", "");
+
+        assertThat(container.load(backups).warnings().toString()).contains("PGBACKREST_STANZA");
+        assertThat(container.load(backups + "PGBACKREST_STANZA=default").warnings()).isEmpty();
+        assertThat(
+                        container
+                                .node(backups + "PGBACKREST_STANZA=default")
+                                .backup()
+                                .orElseThrow()
+                                .stanza())
+                .isEqualTo("default");
+    }
+
     @Test
     void anEmptyVolumeOfAnotherImageNeedsPgdata() throws Exception {
         mount("usr/local/pgsql/data");
