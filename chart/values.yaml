@@ -9,11 +9,14 @@ fullnameOverride: ""
 replicas: 3
 # One server without etcd. "replicas", "etcd" and "cluster" don't apply.
 standalone: false
+# On OpenShift, the members get one more right, and the IDs 999 are left out of podSecurityContext. True or false overrides the detection.
+openShift: auto
 
 # compose/prepare builds this image and etcd's.
 image:
   repository: kumki
-  tag: latest
+  # Default: the chart's version. It is "latest" for a release that already runs that tag, and under "helm template".
+  tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
@@ -79,6 +82,8 @@ persistence:
 walPersistence:
   size: ""
   storageClass: ""
+# A member with an empty volume starts only once that is as large as the other members' largest. It raises its claim itself.
+growNewVolumes: true
 
 # For the clients of PostgreSQL and the pooler. By default, the chart issues a certificate that names the Services.
 tls:
@@ -110,7 +115,7 @@ etcd:
   # The image needs bash, etcd and etcdctl.
   image:
     repository: kumki-tools
-    tag: latest
+    tag: ""
     pullPolicy: IfNotPresent
   resources:
     requests: {cpu: 100m, memory: 128Mi}
@@ -123,6 +128,7 @@ etcd:
   affinity: {}
   topologySpreadConstraints: []
   podLabels: {}
+  podAnnotations: {}
   priorityClassName: ""
 
 pgbouncer:
@@ -140,6 +146,8 @@ postgrest:
     tag: v12.2.3
     pullPolicy: IfNotPresent
   resources: {}
+  podLabels: {}
+  podAnnotations: {}
   # More variables, such as PGRST_JWT_SECRET.
   env: []
 
@@ -224,5 +232,12 @@ topologySpreadConstraints: []
 priorityClassName: ""
 terminationGracePeriodSeconds: 90
 
+# For the pods of all Jobs, also that of "helm test". A Job never completes while an ordinary sidecar runs, so keep a mesh's out.
+jobs:
+  podLabels: {}
+  podAnnotations: {}
+  resources:
+    requests: {cpu: 100m, memory: 128Mi}
+    limits: {memory: 512Mi}
 # How long a Job waits for the members at each of its steps.
 jobTimeoutSeconds: 900

@@ -51,7 +51,7 @@ jobs:
           echo "VERSION=$version" >>"$GITHUB_ENV"
           docker build -t "${REGISTRY:?set the variable REGISTRY}/kumki:$version" .
           docker build -t "$REGISTRY/kumki-tools:$version" -f compose/tools.Dockerfile compose
-          sed -i "s|repository: kumki|repository: $REGISTRY/kumki|; s|tag: latest|tag: $version|" chart/values.yaml
+          sed -i "s|repository: kumki|repository: $REGISTRY/kumki|; s|tag: \"\"|tag: $version|" chart/values.yaml
           helm package chart --destination target/packages
       - name: Push them
         env:

@@ -67,8 +67,7 @@ spec:
   ttlSecondsAfterFinished: 86400
   {{- end }}
   template:
-    metadata:
-      labels: {{ include "kumki.selector" (list . "job") }}
+    metadata: {{- include "kumki.podMetadata" (list . "job") | nindent 6 }}
     spec:
       {{- include "kumki.pod" (list . ($writes | ternary "writer" "job")) | nindent 6 }}
       {{- if $writes }}
@@ -77,11 +76,10 @@ spec:
       restartPolicy: Never
       containers:
         - name: {{ $name }}
-          {{- include "kumki.container" .Values.image | nindent 10 }}
+          {{- include "kumki.container" (list . "job") | nindent 10 }}
           args: [bash, -c, {{ include "kumki.literal" $script }}]
-          resources:
-            requests: {cpu: 100m, memory: 128Mi}
-            limits: {memory: 512Mi}
+          {{- /* With --reuse-values, a release from before 0.6 lacks the default of values.yaml. */}}
+          resources: {{ (.Values.jobs).resources | default (fromYaml "{requests: {cpu: 100m, memory: 128Mi}, limits: {memory: 512Mi}}") | toJson }}
           env:
             {{- include "kumki.access" . | nindent 12 }}
             {{- range $prefix, $template := dict "" "kumki.contents" "JOB_" "kumki.jobVariables" }}

@@ -8,23 +8,24 @@
 {{- $member := list . "member" }}
 {{- $certificate := include "kumki.certificate" . | fromYaml }}
 {{- $backups := .Values.walg.enabled | ternary .Values.walg dict -}}
-metadata:
-  labels: {{ include "kumki.podLabels" $member }}
-  {{- with .Values.podAnnotations }}
-  annotations: {{ toJson . }}
-  {{- end }}
+metadata: {{- include "kumki.podMetadata" $member | nindent 2 }}
 spec:
   {{- include "kumki.pod" $member | nindent 2 }}
   {{- include "kumki.placement" $member | nindent 2 }}
   serviceAccountName: {{ include "kumki.name" . }}-member
   terminationGracePeriodSeconds: {{ int .Values.terminationGracePeriodSeconds }}
-  {{- if include "kumki.readsNodes" . }}
+  {{- if or (include "kumki.readsNodes" .) (include "kumki.growsVolumes" .) }}
   initContainers:
+    {{- if include "kumki.readsNodes" . }}
     - {{- include "kumki.zoneReader" . | nindent 6 }}
+    {{- end }}
+    {{- if include "kumki.growsVolumes" . }}
+    - {{- include "kumki.volumeGrower" . | nindent 6 }}
+    {{- end }}
   {{- end }}
   containers:
     - name: kumki
-      {{- include "kumki.container" .Values.image | nindent 6 }}
+      {{- include "kumki.container" $member | nindent 6 }}
       {{- if .Values.standalone }}
       args:
         - postgres
@@ -200,7 +201,7 @@ secret:
 {{- define "kumki.exporter" -}}
 {{- $exporter := .Values.monitoring.exporter -}}
 name: exporter
-{{ include "kumki.container" .Values.image }}
+{{ include "kumki.container" (list . "member") }}
 args: {{ prepend (default list $exporter.args) "prometheus-postgres-exporter" | toJson }}
 resources: {{ default dict $exporter.resources | toJson }}
 ports: [{name: exporter, containerPort: 9187}]

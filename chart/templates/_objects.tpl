@@ -16,16 +16,21 @@ namespace: {{ quote (first .).Release.Namespace }}
 labels: {{ include "kumki.selector" . }}
 {{- end }}
 
-{{- define "kumki.podLabels" -}}
+{{/* Each component has its own values, because a label or a sidecar that is meant for the members could break the others. */}}
+{{- define "kumki.podMetadata" -}}
 {{- $all := (first .).Values }}
-{{- $own := (eq (last .) "etcd" | ternary $all.etcd $all).podLabels | default dict }}
+{{- $own := get (dict "member" $all "etcd" $all.etcd "job" $all.jobs "postgrest" $all.postgrest) (last .) | default dict }}
 {{- $selector := include "kumki.selector" . | fromJson }}
-{{- range $key, $value := $own }}
+{{- range $key, $value := $own.podLabels }}
 {{- if hasKey $selector $key }}
 {{- fail (printf "podLabels: %s = %s: the chart finds its pods by this label; remove it" $key $value) }}
 {{- end }}
 {{- end }}
-{{- merge $selector $own | toJson }}
+{{- $annotations := eq (last .) "member" | ternary (dict "kubectl.kubernetes.io/default-container" "kumki") dict -}}
+labels: {{ merge $selector (default dict $own.podLabels) | toJson }}
+{{- with mergeOverwrite $annotations (default dict $own.podAnnotations) }}
+annotations: {{ toJson . }}
+{{- end }}
 {{- end }}
 
 {{/* A value as text. Helm would print a large number with an exponent. */}}
@@ -38,10 +43,11 @@ labels: {{ include "kumki.selector" . }}
 {{ include "kumki.text" . | replace "$" "$$" | quote }}
 {{- end }}
 
-{{/* Takes an image's values. */}}
 {{- define "kumki.container" -}}
-image: "{{ .repository }}:{{ include "kumki.text" .tag }}"
-imagePullPolicy: {{ .pullPolicy }}
+{{- $all := (first .).Values }}
+{{- $image := (get (dict "etcd" $all.etcd "postgrest" $all.postgrest) (last .) | default $all).image -}}
+image: "{{ $image.repository }}:{{ or (get $image "tag" | include "kumki.text") (include "kumki.defaultTag" .) }}"
+imagePullPolicy: {{ $image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   allowPrivilegeEscalation: false
@@ -51,11 +57,10 @@ securityContext:
 
 {{- define "kumki.pod" -}}
 {{- $all := (first .).Values }}
-{{- $own := eq (last .) "etcd" | ternary $all.etcd $all }}
-{{- $restricted := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") -}}
+{{- $own := eq (last .) "etcd" | ternary $all.etcd $all -}}
 enableServiceLinks: false
 automountServiceAccountToken: {{ or (eq (last .) "writer") (and (eq (last .) "member") (not $all.standalone)) }}
-securityContext: {{ mergeOverwrite $restricted (default dict $own.podSecurityContext) | toJson }}
+securityContext: {{ include "kumki.podSecurityContext" . }}
 {{- range $key, $value := merge (pick $own "nodeSelector" "tolerations" "priorityClassName") (pick $all "imagePullSecrets") }}
 {{- if $value }}
 {{ $key }}: {{ toJson $value }}

@@ -17,7 +17,7 @@
 {{/* It runs once for each pod, so a container restarts without the API server. With the member's resources, the pod keeps its QoS class. */}}
 {{- define "kumki.zoneReader" -}}
 name: zone
-{{ include "kumki.container" .Values.image }}
+{{ include "kumki.container" (list . "member") }}
 args: [bash, -euc, {{ print (.Files.Get "files/api.sh") (.Files.Get "files/zone.sh") | include "kumki.literal" }}]
 resources: {{ toJson .Values.resources }}
 env:

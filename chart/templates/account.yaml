@@ -19,6 +19,17 @@ rules:
   # The slices of etcd's Services have its pods' zones. Kubernetes chooses their names.
   - {apiGroups: [discovery.k8s.io], resources: [endpointslices], verbs: [list]}
   {{- end }}
+  {{- if include "kumki.onOpenShift" . }}
+  # Without this right, OpenShift refuses a pod's address in a slice.
+  - apiGroups: [discovery.k8s.io]
+    resources: [endpointslices/restricted]
+    resourceNames: [{{ include "kumki.name" . }}-primary, {{ include "kumki.name" . }}-standbys]
+    verbs: [create]
+  {{- end }}
+  {{- if include "kumki.growsVolumes" . }}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], resourceNames: {{ include "kumki.claimNames" . }}, verbs: [patch]}
+  {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

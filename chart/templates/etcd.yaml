@@ -16,8 +16,7 @@ spec:
     matchLabels: {{ $selector }}
   {{- include "kumki.claims" (dict "data" .Values.etcd.persistence) | nindent 2 }}
   template:
-    metadata:
-      labels: {{ include "kumki.podLabels" $etcd }}
+    metadata: {{- include "kumki.podMetadata" $etcd | nindent 6 }}
     spec:
       {{- include "kumki.pod" $etcd | nindent 6 }}
       {{- include "kumki.placement" $etcd | nindent 6 }}
@@ -25,7 +24,7 @@ spec:
       terminationGracePeriodSeconds: 15
       containers:
         - name: etcd
-          {{- include "kumki.container" .Values.etcd.image | nindent 10 }}
+          {{- include "kumki.container" $etcd | nindent 10 }}
           args: [bash, -c, {{ include "kumki.literal" (print (.Files.Get "files/etcd-join.sh") (.Files.Get "files/etcd.sh")) }}]
           resources: {{ toJson .Values.etcd.resources }}
           env:

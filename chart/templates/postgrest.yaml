@@ -11,13 +11,12 @@ spec:
   selector:
     matchLabels: {{ $selector }}
   template:
-    metadata:
-      labels: {{ $selector }}
+    metadata: {{- include "kumki.podMetadata" $postgrest | nindent 6 }}
     spec:
       {{- include "kumki.pod" $postgrest | nindent 6 }}
       containers:
         - name: postgrest
-          {{- include "kumki.container" .Values.postgrest.image | nindent 10 }}
+          {{- include "kumki.container" $postgrest | nindent 10 }}
           resources: {{ toJson .Values.postgrest.resources }}
           env:
             - name: PGRST_DB_URI

@@ -1,5 +1,5 @@
 # The steps that take one release through its life, with backups to a real S3 server. They run in this order, on the test's own cluster.
-life_steps=(last-release open-etcd new-chart rollback new-chart close-etcd lost-etcd certificate passwords major clone recover apply wrong-bucket)
+life_steps=(last-release open-etcd new-chart rollback new-chart close-etcd lost-etcd certificate passwords major clone recover apply wrong-bucket openshift)
 
 start_s3() {
     local home=$CLUSTER_DIR/s3
@@ -38,7 +38,9 @@ step_last_release() {
     # The new Jobs also work with the earlier image.
     upgrade --set database.config.work_mem=5MB
     expect work_mem "$(sql "$(leader)" 'SHOW work_mem')" 5MB
-    upgrade --set image.tag=latest
+    # etcd has run with the earlier default, and keeps it.
+    upgrade --set image.tag=
+    expect "the list of images" "$(images_of shop)" "kumki:$version kumki-tools:latest"
     check_cluster
     helm rollback shop 1
 }
@@ -185,4 +187,34 @@ step_wrong_bucket() {
         helm uninstall "$name"
         values+=',configuration.restapi.allowlist={127.0.0.1}'
     done
+}
+
+# A namespace's administrator installs under the rules of openshift.yml.
+step_openshift() {
+    local source=$namespace rules=tools/test/kubernetes/openshift.yml installer=(--kube-as-user installer) old
+    namespace=$source-openshift
+    namespace_with_bucket
+    kubectl apply -f "$rules" >/dev/null
+    kubectl wait --for condition=Established crd/securitycontextconstraints.security.openshift.io >/dev/null
+    kubectl create rolebinding admin --clusterrole admin --user installer >/dev/null
+    kubectl create rolebinding installer --role installer --user installer >/dev/null
+    helm install shop ./chart "${installer[@]}" "${with_backups[@]}" -f tools/test/kubernetes/openshift-values.yml \
+        --set "replicas=2,pgbouncer.enabled=true,tls.required=true,walg.path=/openshift-$SRANDOM"
+    old=$(leader)
+    expect "the user and group" "$(kubectl exec "$old" -- stat -Lc %u:%g /proc/self)" 1000650000:0
+    expect "the local role" "$(sql "$old" 'SELECT current_user')" kumki
+    await 180 "the repository has a backup and all WAL" ctl backup check
+    kubectl delete pod "$old" >/dev/null
+    await 90 "another member leads" leader_is_not "$old"
+    upgrade "${installer[@]}" --set database.config.work_mem=5MB
+    helm test shop "${installer[@]}"
+    helm uninstall shop "${installer[@]}"
+    kubectl delete -f "$rules" >/dev/null
+    kubectl delete namespace "$namespace" >/dev/null
+    namespace=$source
+    expect "the list of a deployed release's users" "$(users_on_openshift | sort -u)" '"runAsUser":999'
+}
+users_on_openshift() {
+    "${inside[@]}" "$helm_bin" --kubeconfig "$KUBECONFIG" -n "$namespace" template shop ./chart --dry-run=server --take-ownership --set openShift=true |
+        grep -oP '"runAsUser":\d+'
 }

@@ -14,6 +14,7 @@ stop_background() {
 }
 
 field() { kubectl get "$1" -o "jsonpath={$2}"; } # OBJECT PATH
+images_of() { kubectl get statefulsets "$1" "$1-etcd" -o 'jsonpath={..containers[0].image}'; } # RELEASE
 sql() { kubectl exec "$1" -c kumki -- psql -XqAt -c "$2"; } # POD SQL
 ctl() { kubectl exec shop-0 -c kumki -- kumkictl "$@"; }
 

@@ -12,6 +12,7 @@ step_install() {
     helm install shop ./chart "${images[@]}" "${zones[@]}"
     helm test shop
     [ "$own" = no ] || check_zones
+    [ "$own" = no ] || expect "the list of images" "$(images_of shop)" "kumki:$version kumki-tools:$version"
     create_tables
     start_writers
     expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" ""
@@ -116,13 +117,20 @@ step_refusals() {
 step_lost_volumes() {
     local standby=shop-2
     leader_is_not "$standby" || standby=shop-1
+    if [ "$own" = yes ]; then
+        kubectl patch pvc data-shop-0 -p 'spec: {resources: {requests: {storage: 200Gi}}}' >/dev/null
+        await 30 "the claim has grown" has_grown data-shop-0
+    fi
     kubectl delete pvc "data-$standby" data-shop-etcd-1 --wait=false >/dev/null
     kubectl delete pod "$standby" shop-etcd-1 >/dev/null
+    [ "$own" = no ] || await 120 "the new claim has grown" has_grown "data-$standby"
 }
+has_grown() { [ "$(field "pvc/$1" .status.capacity.storage)" = 200Gi ]; } # CLAIM
 
 # The worst case: both the leader and its synchronous standby go.
 step_scale() {
     upgrade --set replicas=4
+    expect "the size of the added volume" "$(field pvc/data-shop-3 .status.capacity.storage)" "$(field pvc/data-shop-0 .status.capacity.storage)"
     # These two may share a zone.
     ctl edit-config --force -s synchronous_node_count=3 -s synchronous_cross_site=any >/dev/null
     await 60 "shop-3 leads" switch_to shop-3

@@ -91,6 +91,54 @@ class ChartTest {
     }
 
     @Test
+    void everyPodTakesLabelsAnnotationsAndResources() throws Exception {
+        StringBuilder values =
+                new StringBuilder(OPTIONS + ",monitoring.exporter.resources.limits.cpu=3");
+        for (String part : List.of("", "etcd.", "jobs.", "postgrest.")) {
+            values.append(
+                    ",%1$spodLabels.team=a,%1$spodAnnotations.mesh=none,%1$sresources.limits.cpu=3"
+                            .formatted(part));
+        }
+
+        assertThat(Helm.render(values.toString()).findValues("template"))
+                .hasSize(7)
+                .allSatisfy(pod -> {
+                    assertThat(text(pod, "/metadata/labels/team")).isEqualTo("a");
+                    assertThat(text(pod, "/metadata/annotations/mesh")).isEqualTo("none");
+                    assertThat(pod.findParents("image"))
+                            .map(container -> text(container, "/resources/limits/cpu"))
+                            .containsOnly("3");
+                });
+    }
+
+    @Test
+    void onlyOpenShiftGetsItsRightAndAssignsTheUser() throws Exception {
+        String right = "endpointslices/restricted";
+
+        assertThat(onOpenShift(OPTIONS))
+                .contains(right, "privkey.pem")
+                .doesNotContain("runAsUser", "runAsGroup", "\"fsGroup\"");
+        assertThat(onOpenShift("podSecurityContext.runAsUser=1000650000"))
+                .contains("\"runAsUser\":1000650000");
+        assertThat(onOpenShift("openShift=false"))
+                .contains("\"runAsUser\":999")
+                .doesNotContain(right);
+        assertThat(Helm.render("").toString()).doesNotContain(right);
+    }
+
+    @Test
+    void withoutAViewOfTheClusterTheTagOfEarlierChartsStays() throws Exception {
+        assertThat(Helm.render("").findValuesAsText("image"))
+                .containsOnly("kumki:latest", "kumki-tools:latest");
+    }
+
+    @Test
+    void theMembersNeedNoRightToClaimsThatTheyDontGrow() throws Exception {
+        assertThat(Helm.render("growNewVolumes=false").toString())
+                .doesNotContain("persistentvolumeclaims", "initContainers");
+    }
+
+    @Test
     void optionsReachTheirObjectsAndLeaveEtcdAlone() throws Exception {
         JsonNode all =
                 Helm.render(
@@ -299,7 +347,7 @@ class ChartTest {
     void newerValuesMayBeMissing() throws Exception {
         JsonNode all =
                 Helm.render(
-                        "zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null,etcd.closeOldPorts=null");
+                        "jobs=null,openShift=null,growNewVolumes=null,etcd.podAnnotations=null,zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null,etcd.closeOldPorts=null");
 
         assertThat(all).isEqualTo(Helm.render(""));
     }
@@ -384,6 +432,18 @@ class ChartTest {
 
         assertThat(result.code()).isEqualTo(1);
         assertThat(result.output()).contains(message);
+    }
+
+    private static String onOpenShift(String values) throws Exception {
+        return Helm.run(
+                        "template",
+                        "shop",
+                        Helm.CHART,
+                        "--api-versions",
+                        "security.openshift.io/v1",
+                        "--set",
+                        values)
+                .output();
     }
 
     private static String text(JsonNode node, String pointer) {

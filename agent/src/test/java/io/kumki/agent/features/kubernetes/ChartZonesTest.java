@@ -39,7 +39,7 @@ class ChartZonesTest {
         assertThat(all.toString())
                 .doesNotContain(
                         "ClusterRole",
-                        "initContainers",
+                        "NODE_NAME",
                         "topologySpreadConstraints",
                         "synchronous_cross_site");
     }
@@ -73,7 +73,9 @@ class ChartZonesTest {
         JsonNode all = Helm.render(values);
 
         assertThat(all.toString()).doesNotContain("etcd_selector");
-        assertThat(all.requiredAt("/Role/shop-member/rules")).hasSize(1);
+        assertThat(all.requiredAt("/Role/shop-member/rules"))
+                .filteredOn(rule -> rule.toString().contains("endpointslices"))
+                .hasSize(1);
     }
 
     @Test
@@ -109,7 +111,7 @@ class ChartZonesTest {
             Path root = home.resolve("pod");
 
             String log =
-                    release.zoneReader(root)
+                    release.firstInitContainer(root)
                             .with("NODE_NAME", "n.1")
                             .with("POD_ZONE", ofPod)
                             .exits(0);

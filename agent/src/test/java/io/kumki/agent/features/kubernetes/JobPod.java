@@ -31,7 +31,8 @@ public final class JobPod {
     private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
     private static final Pattern OWN_PATHS =
             Pattern.compile(
-                    "/tmp/|/etc/(passwords|kumki|resolv)|/usr/(lib|share)/postgresql|" + ACCOUNT);
+                    "/tmp/|/etc/(passwords|kumki|resolv)|/(usr|var)/(lib|share)/postgresql|(?<= )/wal|"
+                            + ACCOUNT);
 
     /** The scripts open every connection through "timeout", so it replaces the name service. */
     private static final String NETWORK =

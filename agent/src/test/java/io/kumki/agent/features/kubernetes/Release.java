@@ -39,7 +39,7 @@ public final class Release implements AutoCloseable {
     public Release(Path home) {
         this.home = home;
         api = new FakeApiServer(vertx);
-        api.allows = this::roleAllows;
+        api.allows = (verb, path) -> roleAllows("shop-keys", verb, path);
     }
 
     /** As {@code helm template --set VALUES | kubectl apply} does, but no Job starts. */
@@ -71,8 +71,8 @@ public final class Release implements AutoCloseable {
                 Files.createTempDirectory(home, name));
     }
 
-    /** The members' init container, with its paths below that directory. */
-    JobPod zoneReader(Path root) throws IOException {
+    /** The members' first init container, with its paths below that directory. */
+    JobPod firstInitContainer(Path root) throws IOException {
         ObjectNode pod = objects.requiredAt("/StatefulSet/shop/spec/template/spec").deepCopy();
         return new JobPod(this, pod.set("containers", pod.required("initContainers")), root);
     }
@@ -146,10 +146,10 @@ public final class Release implements AutoCloseable {
         }
     }
 
-    private boolean roleAllows(String verb, String path) {
+    boolean roleAllows(String role, String verb, String path) {
         String[] parts = path.replaceFirst(".*/namespaces/default/", "").split("/", 2);
         String group = path.startsWith("/apis/") ? path.split("/", -1)[2] : "";
-        return objects.requiredAt("/Role/shop-keys/rules")
+        return objects.requiredAt("/Role/" + role + "/rules")
                 .valueStream()
                 .filter(rule -> has(rule, "apiGroups", group) && has(rule, "resources", parts[0]))
                 .filter(rule -> has(rule, "verbs", verb))
