@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 public record EtcdLinks(List<EtcdMember> servers) {
     static final String OPEN_PROBLEM = "two etcd servers have no connection";
     static final String REMEDY =
-            "Check the network and the certificates of etcd's peer port, usually 2380, in both directions.";
+            "Check the network and the certificates of etcd's peer port, usually 2380, in both directions. If they work, restart one of the two servers.";
 
     public EtcdLinks {
         servers = servers.stream().filter(server -> server.state() != State.LEARNER).toList();

@@ -14,6 +14,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.zip.GZIPInputStream;
@@ -50,6 +52,22 @@ final class ActivePeers {
                                 Collectors.mapping(
                                         series -> Long.parseUnsignedLong(series.group(2), 16),
                                         Collectors.toSet())));
+    }
+
+    /**
+     * Adds the connections that a read has just used. etcd keeps calling a restarted peer inactive
+     * if an earlier attempt to reach it times out after its return.
+     *
+     * @param leaders the leader of each server that has answered a linearizable read
+     */
+    static Map<Long, Set<Long>> withProven(Map<Long, Set<Long>> reported, Map<Long, Long> leaders) {
+        Map<Long, Set<Long>> links = new TreeMap<>();
+        reported.forEach((server, peers) -> links.put(server, new TreeSet<>(peers)));
+        leaders.forEach((server, leader) -> {
+            Optional.ofNullable(links.get(server)).ifPresent(peers -> peers.add(leader));
+            Optional.ofNullable(links.get(leader)).ifPresent(peers -> peers.add(server));
+        });
+        return links;
     }
 
     private static String metrics(URI uri, InetAddress address, Optional<SslContext> tls)

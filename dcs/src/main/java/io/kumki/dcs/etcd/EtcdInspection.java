@@ -157,11 +157,15 @@ record EtcdInspection(
 
     /**
      * @param answeredBy the ID of the member that answered there
+     * @param leader the ID of that member's leader; 0 if it is unknown
      */
-    private record Checked(URI uri, ServerHealth health, OptionalLong answeredBy) {}
+    private record Checked(URI uri, ServerHealth health, OptionalLong answeredBy, long leader) {}
 
     private List<EtcdMember> describe(
-            List<Member> members, List<Checked> checked, Map<Long, Set<Long>> links) {
+            List<Member> members, List<Checked> checked, Map<Long, Set<Long>> reported) {
+        Map<Long, Long> leaders = new TreeMap<>();
+        checked.forEach(one -> one.answeredBy().ifPresent(id -> leaders.put(id, one.leader())));
+        Map<Long, Set<Long>> links = ActivePeers.withProven(reported, leaders);
         return members.stream()
                 .map(member ->
                         new EtcdMember(
@@ -237,7 +241,8 @@ record EtcdInspection(
                                                         nanoClock.getAsLong() - startNanos)),
                                         List.copyOf(status.getErrorsList()),
                                         Version.in(status.getVersion())),
-                                OptionalLong.of(answer.getHeader().getMemberId())))
+                                OptionalLong.of(answer.getHeader().getMemberId()),
+                                status.getLeader()))
                 .otherwise(failure ->
                         new Checked(
                                 endpoint.uri(),
@@ -245,7 +250,8 @@ record EtcdInspection(
                                         endpoint.toString(),
                                         Optional.empty(),
                                         List.of(EtcdCalls.text(failure))),
-                                OptionalLong.empty()));
+                                OptionalLong.empty(),
+                                0));
     }
 
     Future<Optional<Version>> version() {
