@@ -61,7 +61,7 @@ final class AuditLog {
                     "type");
 
     private final Vertx vertx;
-    private final Map<RoutingContext, Request> open = new IdentityHashMap<>();
+    private final IdentityHashMap<RoutingContext, Request> open = new IdentityHashMap<>();
 
     /** How often each error has occurred in this period. */
     private final Map<String, Integer> errors = new TreeMap<>();
