@@ -118,7 +118,7 @@ public final class TlsSetup {
                                                 path(own, "client_tls_key_file")),
                                         Optional.empty())));
         authority(prefix + "client_tls_ca_file", path(own, "client_tls_ca_file"));
-        Stream.concat(Stream.of(pooler.listen()), pooler.standbyListen().stream())
+        Stream.concat(Stream.of(pooler.address()), pooler.standbyListen().stream())
                 .forEach(listen ->
                         ports.add(
                                 new TlsPort(

@@ -110,8 +110,13 @@ final class LocalPooler {
         return inSidecar && !last.paused();
     }
 
-    Future<?> outliveAgent() {
-        return primaryPort.outliveAgent();
+    /**
+     * A pooler that has found no other primary ends with the container, so that its clients move.
+     */
+    Future<Void> outliveAgent() {
+        return inSidecar && primary.filter(target -> !target.member().equals(last.me())).isPresent()
+                ? primaryPort.outliveAgent().mapEmpty()
+                : Future.succeededFuture();
     }
 
     PoolerLoginCheck logins() {

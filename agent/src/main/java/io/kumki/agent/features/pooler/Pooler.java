@@ -364,8 +364,18 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     private Future<Void> leaveRunning(LocalPooler pooler, ClusterStore store) {
         Promise<Void> settled = Promise.promise();
-        pooler.outliveAgent().onComplete(_ -> settle(pooler, store, settled));
-        return within(ENDING_LIMIT, settled.future()).onComplete(_ -> settled.tryComplete());
+        settle(pooler, store, settled);
+        // a new container takes longer to start than a new agent
+        Duration limit =
+                parts.node()
+                        .get()
+                        .pooler()
+                        .filter(_ -> pooler.outlivesContainer())
+                        .map(PoolerSettings::holdTimeout)
+                        .orElse(ENDING_LIMIT);
+        return within(limit, settled.future())
+                .onComplete(_ -> settled.tryComplete())
+                .compose(_ -> pooler.outliveAgent());
     }
 
     private void settle(LocalPooler pooler, ClusterStore store, Promise<Void> settled) {
