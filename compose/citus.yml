@@ -1,6 +1,15 @@
-# Citus: a coordinator group behind HAProxy, and two worker groups of two nodes each. compose/README.md walks through it.
-# Build both images and write the passwords first: compose/prepare --citus.
+# Citus: a coordinator group behind HAProxy, and two worker groups of two nodes each. In this directory:
+#   ./prepare --citus
+#   docker compose -f citus.yml up -d
+#   docker compose -f citus.yml exec -T coordinator1 kumkictl wait --members 6
+#   docker compose -f citus.yml exec -T coordinator1 kumkictl citus status
+#   PGPASSWORD=$(cat secrets/superuser_password) psql -h 127.0.0.1 -p 5002 -U postgres app
+# Port 5002 leads to the coordinator's leader, and 5003 to its standby. Ports 5000 and 5001 lead to its two nodes, whatever their roles.
+# There is only one etcd server, so use three in production.
+x-defaults: &defaults ${KUMKI_DEFAULTS:-defaults-0.5.yml}
+
 x-node: &node
+  extends: {file: *defaults, service: member}
   image: ${KUMKI_IMAGE:-kumki-citus}
   restart: unless-stopped
   stop_grace_period: 60s
@@ -18,17 +27,16 @@ x-environment: &environment
 
 services:
   etcd:
+    extends: {file: *defaults, service: etcd}
     image: ${KUMKI_TOOLS_IMAGE:-kumki-tools}
     user: etcd
     hostname: etcd
     restart: unless-stopped
     environment:
       ETCD_NAME: etcd
-      ETCD_DATA_DIR: /var/lib/etcd/data
       ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
       ETCD_ADVERTISE_CLIENT_URLS: http://etcd:2379
       ETCD_AUTO_COMPACTION_RETENTION: "1"
-    command: [etcd]
     healthcheck:
       test: [CMD, etcdctl, --endpoints=127.0.0.1:2379, endpoint, health]
       interval: 3s
@@ -87,6 +95,9 @@ services:
       start_period: 60s
     depends_on: [coordinator1, coordinator2]
 
+networks:
+  etcd: {internal: true}
+
 volumes:
   etcd:
   coordinator1:
@@ -99,3 +110,7 @@ volumes:
 secrets:
   superuser_password: {file: "${KUMKI_SECRETS:-./secrets}/superuser_password"}
   replication_password: {file: "${KUMKI_SECRETS:-./secrets}/replication_password"}
+  rest_password: {file: "${KUMKI_SECRETS:-./secrets}/rest_password"}
+  etcd-ca.crt: {file: "${KUMKI_SECRETS:-./secrets}/etcd-ca.crt"}
+  etcd.crt: {file: "${KUMKI_SECRETS:-./secrets}/etcd.crt"}
+  etcd.key: {file: "${KUMKI_SECRETS:-./secrets}/etcd.key"}

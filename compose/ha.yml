@@ -1,17 +1,18 @@
-# Three etcd, three nodes, HAProxy. compose/README.md walks through it. Read by docker-compose 1.29 and `docker compose`.
-# Build both images and write the passwords first: compose/prepare.
+# Three etcd servers, three nodes with their poolers, and HAProxy. Run compose/prepare first; compose/README.md walks through it.
+# The services extend defaults.yml, or defaults-0.5.yml in an older cluster.
+x-defaults: &defaults ${KUMKI_DEFAULTS:-defaults-0.5.yml}
+
 x-etcd: &etcd
+  extends: {file: *defaults, service: etcd}
   image: ${KUMKI_TOOLS_IMAGE:-kumki-tools}
   user: etcd
   restart: unless-stopped
   environment: &etcd-environment
-    ETCD_DATA_DIR: /var/lib/etcd/data
     ETCD_LISTEN_CLIENT_URLS: http://0.0.0.0:2379
     ETCD_LISTEN_PEER_URLS: http://0.0.0.0:2380
     ETCD_INITIAL_CLUSTER: etcd1=http://etcd1:2380,etcd2=http://etcd2:2380,etcd3=http://etcd3:2380
     ETCD_INITIAL_CLUSTER_TOKEN: kumki
     ETCD_AUTO_COMPACTION_RETENTION: "1"
-  command: [etcd]
   healthcheck:
     test: [CMD, etcdctl, --endpoints=127.0.0.1:2379, endpoint, health]
     interval: 3s
@@ -19,6 +20,7 @@ x-etcd: &etcd
     retries: 20
 
 x-node: &node
+  extends: {file: *defaults, service: node}
   image: ${KUMKI_IMAGE:-kumki}
   restart: unless-stopped
   stop_grace_period: 60s
@@ -34,6 +36,16 @@ x-node: &node
     etcd1: {condition: service_started}
     etcd2: {condition: service_started}
     etcd3: {condition: service_started}
+
+# A pooler has a container of its own, so that its clients stay connected while the node gets a new image.
+x-pooler: &pooler
+  extends: {file: *defaults, service: pooler}
+  image: ${KUMKI_IMAGE:-kumki}
+  restart: unless-stopped
+  command: [/opt/kumki/image/pooler-sidecar]
+  healthcheck: {test: [CMD-SHELL, "test -S /var/run/kumki-poolers/$$HOSTNAME/primary/sidecar"], interval: 10s}
+  tmpfs: [/var/lib/postgresql]
+  volumes: ["poolers:/var/run/kumki-poolers"]
 
 services:
   etcd1:
@@ -67,16 +79,19 @@ services:
   # A node's host name is its name in the cluster and the address it tells the others.
   node1:
     <<: *node
+    extends: {file: *defaults, service: node1}
     hostname: node1
     volumes: ["node1:/var/lib/postgresql"]
     ports: ["127.0.0.1:${KUMKI_REST1_PORT:-8008}:8008"]
   node2:
     <<: *node
+    extends: {file: *defaults, service: node2}
     hostname: node2
     volumes: ["node2:/var/lib/postgresql"]
     ports: ["127.0.0.1:${KUMKI_REST2_PORT:-8009}:8008"]
   node3:
     <<: *node
+    extends: {file: *defaults, service: node3}
     hostname: node3
     volumes: ["node3:/var/lib/postgresql"]
     ports: ["127.0.0.1:${KUMKI_REST3_PORT:-8010}:8008"]
@@ -87,7 +102,12 @@ services:
     profiles: [four]
     volumes: ["node4:/var/lib/postgresql"]
 
+  pooler1: {<<: *pooler, hostname: pooler1}
+  pooler2: {<<: *pooler, hostname: pooler2}
+  pooler3: {<<: *pooler, hostname: pooler3}
+
   haproxy:
+    extends: {file: *defaults, service: haproxy}
     image: ${KUMKI_TOOLS_IMAGE:-kumki-tools}
     user: haproxy
     restart: unless-stopped
@@ -109,6 +129,23 @@ services:
       node2: {condition: service_started}
       node3: {condition: service_started}
 
+  prometheus:
+    profiles: [monitoring]
+    build:
+      context: .
+      dockerfile: prometheus.Dockerfile
+      args: {BASE: "${KUMKI_TOOLS_IMAGE:-kumki-tools}"}
+    restart: unless-stopped
+    secrets: [ca.crt]
+    volumes:
+      - ./prometheus.yml:/etc/prometheus/prometheus.yml:ro
+      - ../docs/monitoring/alerts.yml:/etc/prometheus/alerts.yml:ro
+      - prometheus:/var/lib/prometheus
+    ports: ["127.0.0.1:${KUMKI_PROMETHEUS_PORT:-9090}:9090"]
+
+networks:
+  etcd: {internal: true}
+
 volumes:
   etcd1:
   etcd2:
@@ -117,7 +154,19 @@ volumes:
   node2:
   node3:
   node4:
+  backups:
+  prometheus:
+  poolers:
+    driver_opts: {type: tmpfs, device: tmpfs}
 
 secrets:
   superuser_password: {file: "${KUMKI_SECRETS:-./secrets}/superuser_password"}
   replication_password: {file: "${KUMKI_SECRETS:-./secrets}/replication_password"}
+  rest_password: {file: "${KUMKI_SECRETS:-./secrets}/rest_password"}
+  etcd-ca.crt: {file: "${KUMKI_SECRETS:-./secrets}/etcd-ca.crt"}
+  etcd.crt: {file: "${KUMKI_SECRETS:-./secrets}/etcd.crt"}
+  etcd.key: {file: "${KUMKI_SECRETS:-./secrets}/etcd.key"}
+  app_password: {file: "${KUMKI_SECRETS:-./secrets}/app_password"}
+  ca.crt: {file: "${KUMKI_SECRETS:-./secrets}/ca.crt"}
+  node.crt: {file: "${KUMKI_SECRETS:-./secrets}/node.crt"}
+  node.key: {file: "${KUMKI_SECRETS:-./secrets}/node.key"}

@@ -1,5 +1,6 @@
-# Adds PostgREST to ha.yml: docker-compose -f compose/ha.yml -f compose/postgrest.yml up -d
-# The cluster's first start creates its roles. It follows the primary through HAProxy.
+# Adds PostgREST to ha.yml, on port 3000. It follows the primary through HAProxy. Set this in .env, and run "docker compose up -d":
+#   COMPOSE_FILE=ha.yml:postgrest.yml
+# Only the cluster's first start creates the roles "authenticator" and "anon". Then grant "anon" the tables that visitors may use.
 x-node: &node
   environment:
     SETUP_POSTGREST_PASSWORD_FILE: /run/secrets/postgrest_password

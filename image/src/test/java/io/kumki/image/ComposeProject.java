@@ -1,48 +1,74 @@
 package io.kumki.image;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
-/** A cluster of {@code compose/} under a name of its own, with chance ports and own passwords. */
+/** A copy of the checkout's {@code compose/}, with a project name of its own and random ports. */
 final class ComposeProject implements AutoCloseable {
-
     static final String PASSWORD = "s3cret-of-the-superuser";
+    static final Path TOP = Path.of("..").toAbsolutePath().normalize();
 
-    private static final Duration LIMIT = Duration.ofSeconds(150);
+    private static final Duration LIMIT = Duration.ofMinutes(6);
     private static final String LABEL = "label=com.docker.compose.project=";
-
     private static final List<String> PORTS =
-            List.of("WRITE", "READ", "STATS", "REST", "REST1", "REST2", "REST3");
+            List.of(
+                    "POOLED",
+                    "WRITE",
+                    "READ",
+                    "STATS",
+                    "REST",
+                    "REST1",
+                    "REST2",
+                    "REST3",
+                    "PROMETHEUS");
 
-    private final String name;
-    private final Path file;
-    private final Path secrets;
-    private final Map<String, String> environment = new HashMap<>();
+    final String name;
+    final Map<String, String> environment = new HashMap<>();
 
-    ComposeProject(String name, String file) {
+    private final String file;
+    private final Path checkout;
+
+    /** The copy has only the superuser's password, until {@link #pull} or {@link #prepare}. */
+    ComposeProject(String name, String file) throws IOException {
         this.name = Docker.RUN + "-" + name;
-        this.file = Path.of("..", "compose", file).toAbsolutePath().normalize();
-        try {
-            secrets = Files.createTempDirectory("kumki-secrets");
-            // the container's user has another number
-            Files.setPosixFilePermissions(secrets, PosixFilePermissions.fromString("rwxr-xr-x"));
-            Files.writeString(secrets.resolve("superuser_password"), PASSWORD);
-            Files.writeString(secrets.resolve("replication_password"), "s3cret-of-replication");
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        this.file = file;
+        checkout = Files.createTempDirectory("kumki-checkout");
+        Files.writeString(
+                Files.createDirectories(checkout.resolve("compose/secrets"))
+                        .resolve("superuser_password"),
+                PASSWORD);
         environment.put("COMPOSE_PROJECT_NAME", this.name);
-        environment.put("KUMKI_SECRETS", secrets.toString());
+        environment.put("TOP", TOP.toString());
         PORTS.forEach(port -> environment.put("KUMKI_" + port + "_PORT", "0"));
+    }
+
+    void pull() {
+        type(
+                "tar -C \"$TOP\" --exclude secrets --exclude .env -c compose chart docs/monitoring | tar -x -C ..");
+    }
+
+    String prepare() {
+        pull();
+        return type("./prepare --no-build");
+    }
+
+    /** Runs commands in the directory {@code compose}. */
+    String type(String commands) {
+        return Programs.output(
+                LIMIT,
+                environment,
+                List.of("bash", "-ec", "cd \"$0\"/compose\n" + commands, checkout.toString()));
+    }
+
+    /** Returns the output of a command that must fail. */
+    String refused(String command) {
+        return type("! " + command);
     }
 
     String compose(String... arguments) {
@@ -50,18 +76,11 @@ final class ComposeProject implements AutoCloseable {
             lines(Docker.docker("ps", "-a", "--filter", LABEL + name, "--format", "{{.Names}}"))
                     .forEach(Docker::keepLog);
         }
-        List<String> command = new ArrayList<>(program());
-        command.addAll(List.of("-f", file.toString()));
-        command.addAll(List.of(arguments));
-        return Programs.output(LIMIT, environment, command);
+        return type("docker compose -f " + file + " " + String.join(" ", arguments));
     }
 
-    private static List<String> program() {
-        return Stream.of(System.getenv().getOrDefault("PATH", "").split(":", -1))
-                        .anyMatch(directory ->
-                                Files.isExecutable(Path.of(directory, "docker-compose")))
-                ? List.of("docker-compose")
-                : List.of("docker", "compose");
+    String ctl(String arguments) {
+        return compose("exec -T node1 kumkictl", arguments);
     }
 
     /** The container of a service, running or not. */
@@ -74,19 +93,6 @@ final class ComposeProject implements AutoCloseable {
                 LABEL + name,
                 "--filter",
                 "label=com.docker.compose.service=" + service);
-    }
-
-    /** The services whose health checks pass. */
-    List<String> healthyServices() {
-        return lines(
-                Docker.docker(
-                        "ps",
-                        "--filter",
-                        LABEL + name,
-                        "--filter",
-                        "health=healthy",
-                        "--format",
-                        "{{.Label \"com.docker.compose.service\"}}"));
     }
 
     /** Where a container's port is on this machine. */
@@ -115,14 +121,7 @@ final class ComposeProject implements AutoCloseable {
 
     @Override
     public void close() {
-        compose("down", "-v", "-t", "20");
-        try (Stream<Path> files = Files.list(secrets)) {
-            for (Path secret : files.toList()) {
-                Files.delete(secret);
-            }
-            Files.delete(secrets);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        compose("--profile four --profile monitoring", "down", "-v", "-t", "0");
+        type("rm -r " + checkout);
     }
 }

@@ -20,7 +20,7 @@ final class Docker {
     /** Image under test, see tools/test/run-containers. */
     static final String IMAGE = variable("KUMKI_IMAGE");
 
-    /** etcd, HAProxy, iptables. */
+    /** etcd and HAProxy. */
     static final String TOOLS = variable("KUMKI_TOOLS_IMAGE");
 
     /** Its base image. */
@@ -108,27 +108,5 @@ final class Docker {
                 "postgres",
                 "-c",
                 statement);
-    }
-
-    /**
-     * Changes the packet filter of a container from one beside it: nothing of it needs any right.
-     */
-    static void iptables(String container, String... rule) {
-        List<String> command =
-                new ArrayList<>(
-                        List.of(
-                                "run",
-                                "--rm",
-                                "--label",
-                                RUN_LABEL + "=" + RUN,
-                                "--network",
-                                "container:" + container,
-                                "--cap-add",
-                                "NET_ADMIN",
-                                TOOLS,
-                                "iptables",
-                                "-w"));
-        command.addAll(List.of(rule));
-        docker(command.toArray(String[]::new));
     }
 }

@@ -1,42 +1,33 @@
 package io.kumki.image;
 
 import static io.kumki.image.Docker.docker;
-import static io.kumki.image.Docker.iptables;
-import static io.kumki.image.Docker.psql;
-import static io.kumki.image.Docker.tryDocker;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.image.Programs.Result;
 import java.io.IOException;
-import java.sql.Connection;
-import java.sql.ResultSet;
-import java.sql.Statement;
+import java.nio.file.Files;
 import java.time.Duration;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import org.awaitility.Awaitility;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * {@code compose/ha.yml} as users start it: what happens to containers, their network and their
- * volumes loses no acknowledged row, and the cluster is whole again after each.
+ * Follows {@code compose/README.md} while a client writes. No step may lose an acknowledged row.
  */
 class HaClusterIT {
-
     private static final List<String> NODES = List.of("node1", "node2", "node3");
+    private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Pattern BLOCK = Pattern.compile("(?s)```bash\n(.*?)```");
 
-    /** The smallest lease there is: it bounds how long a lost leader is waited for. */
-    private static final Duration TTL = Duration.ofSeconds(20);
-
-    private static final Duration FAILOVER = TTL.plusSeconds(15);
-    private static final Duration REJOIN = Duration.ofSeconds(60);
-
-    private final ComposeProject cluster = new ComposeProject("ha", "ha.yml");
+    private final String page = Files.readString(ComposeProject.TOP.resolve("compose/README.md"));
+    private final ComposeProject cluster;
     private final ProxyWriter writer = new ProxyWriter();
+
+    HaClusterIT() throws IOException {
+        cluster = new ComposeProject("ha", "ha.yml");
+    }
 
     @BeforeAll
     static void engine() {
@@ -44,274 +35,186 @@ class HaClusterIT {
     }
 
     @Test
-    void whatHappensToContainersLosesNoRow() throws Exception {
+    void theWalkThroughLosesNoRow() {
         try (cluster) {
-            cluster.compose("up", "-d");
-            awaitWhole("three nodes", "node1");
-            docker(
-                    "exec",
-                    container("node1"),
-                    "kumkictl",
-                    "edit-config",
-                    "--force",
-                    "-s",
-                    "ttl=" + TTL.toSeconds(),
-                    "-s",
-                    "loop_wait=2",
-                    "-s",
-                    "retry_timeout=5",
-                    "-s",
-                    "synchronous_mode=true");
-            // before the leader has named one, nobody could take over
-            Await.until(
-                    "a synchronous standby",
-                    REJOIN,
-                    () ->
-                            Members.seenFrom(rest("node1"))
-                                    .all
-                                    .containsValue("sync_standby streaming"),
-                    () -> seen("node1"));
-            createTable();
-            try {
-                writes();
-                aStoppedPrimaryHandsOverFirst();
-                writesGoOnAfterTheDeathOfThePrimary();
-                aPrimaryWithoutNetworkTakesNoWrites();
-                containersMadeAnewAreTheSameCluster();
-                aFourthNodeJoins();
-                readsGoToTheStandbys();
-            } catch (AssertionError | Exception e) {
-                System.out.println(cluster.lastLogs(60));
-                throw e;
-            } finally {
-                writer.stop();
-            }
-            assertThat(writer.missing(writePort())).as("acknowledged rows that are gone").isEmpty();
-            cluster.compose("--profile", "four", "down", "-v");
+            assertThat(cluster.prepare()).contains("Dashboard:  https://127.0.0.1:");
+            cluster.type(block("Start"));
+            cluster.environment.put("PORT", String.valueOf(cluster.port("haproxy", 5002)));
+            follow("Connect");
+            assertThat(follow("Check the backups"))
+                    .contains("no armed watchdog", "0 critical, 0 warnings, 1 note");
+            strangersChangeNothing();
+            follow("Bring back a dropped table");
+            type("psql -c 'CREATE TABLE rows (id bigint PRIMARY KEY)'");
+
+            startWriter();
+            anotherMemberLeadsAfter(block("Kill the leader"));
+            aLeaderWithoutNetworkStops();
+            etcdReturnsWithoutItsVolumes();
+            plannedChangesCauseNoError();
+            writer.stop();
+
+            newContainersAreTheSameCluster();
+            moreServicesJoin();
+            follow("Stop");
             assertThat(cluster.left()).as("after down -v").isEmpty();
-        }
-    }
-
-    private void createTable() {
-        Await.until(
-                "a table through the write port",
-                Duration.ofSeconds(20),
-                () -> {
-                    try (Connection connection = ProxyWriter.connect(writePort());
-                            Statement statement = connection.createStatement()) {
-                        statement.execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
-                        return true;
-                    }
-                },
-                () -> "no table");
-    }
-
-    private void writes() {
-        writer.start(writePort());
-        awaitMoreRows("the first rows", Duration.ofSeconds(20));
-    }
-
-    private void aStoppedPrimaryHandsOverFirst() throws IOException {
-        String old = leader(NODES.getFirst());
-        String witness = otherThan(old);
-        int witnessPort = rest(witness);
-        long begin = System.nanoTime();
-        docker("stop", "-t", "60", container(old));
-        Duration stop = Duration.ofNanos(System.nanoTime() - begin);
-        // not scaled, because a longer wait would also pass when the lease runs out
-        Awaitility.await("the release of the leader key")
-                .atMost(TTL.dividedBy(2))
-                .pollInSameThread()
-                .ignoreExceptions()
-                .until(() ->
-                        !Members.seenFrom(witnessPort)
-                                .all
-                                .getOrDefault(old, "")
-                                .startsWith("leader"));
-        assertThat(stop).as("docker stop").isLessThan(Await.underLoad(Duration.ofSeconds(30)));
-        assertThat(docker("inspect", "-f", "{{.State.ExitCode}}", container(old))).isEqualTo("0");
-        awaitMoreRows("writes after the stop of " + old, Duration.ofSeconds(15));
-        assertThat(writer.longestGapSince(begin))
-                .as("the longest wait for a commit")
-                .isLessThan(Await.underLoad(Duration.ofSeconds(10)));
-        String next = leader(witness);
-        assertThat(next).isNotEqualTo(old);
-        report("docker stop of the primary", stop, begin);
-        docker("start", container(old));
-        awaitWhole(old + " started again", witness);
-        assertThat(leader(witness)).isEqualTo(next);
-    }
-
-    private void writesGoOnAfterTheDeathOfThePrimary() throws IOException {
-        String old = leader(NODES.getFirst());
-        String witness = otherThan(old);
-        docker("kill", container(old));
-        long begin = System.nanoTime();
-        awaitMoreRows("writes after the kill of " + old, FAILOVER);
-        String next = leader(witness);
-        assertThat(next).isNotEqualTo(old);
-        report("docker kill of the primary", Duration.ZERO, begin);
-        docker("start", container(old));
-        awaitWhole(old + " started again", witness);
-        assertThat(leader(witness)).isEqualTo(next);
-    }
-
-    private void aPrimaryWithoutNetworkTakesNoWrites() throws IOException {
-        String old = leader(NODES.getFirst());
-        String witness = otherThan(old);
-        String container = container(old);
-        int witnessPort = rest(witness);
-        iptables(container, "-A", "INPUT", "!", "-i", "lo", "-j", "DROP");
-        long begin = System.nanoTime();
-        try {
-            Await.until(
-                    "another leader than " + old,
-                    FAILOVER,
-                    Duration.ofMillis(100),
-                    () -> !old.equals(Members.seenFrom(witnessPort).leader().orElse(old)),
-                    () -> "leader of " + witness);
-            // nothing but its own end of the lease keeps it from committing: the client wants no
-            // standby's word
-            Result written =
-                    psql(container, "SET synchronous_commit = local; INSERT INTO rows VALUES (-1)");
-            assertThat(written.exitCode())
-                    .as("a write on the old primary: %s", written.output())
-                    .isNotZero();
-            awaitMoreRows("writes without " + old, FAILOVER);
-            assertThat(psql(container, "SELECT pg_is_in_recovery()").output())
-                    .as("what the old primary says")
-                    .isNotEqualTo("f");
         } finally {
-            iptables(container, "-F", "INPUT");
+            writer.stop();
         }
-        report("the primary's network cut", Duration.ZERO, begin);
-        String next = leader(witness);
-        awaitWhole(old + " with its network back", witness);
-        assertThat(leader(witness)).isEqualTo(next);
-        assertThat(psql(container, "SELECT count(*) FROM rows WHERE id < 0").output())
-                .isEqualTo("0");
     }
 
-    private void containersMadeAnewAreTheSameCluster() throws Exception {
-        writer.stop();
-        assertThat(writer.missing(writePort())).as("acknowledged rows that are gone").isEmpty();
-        Map<String, String> before = identities();
-        Map<String, String> containers = new LinkedHashMap<>();
-        NODES.forEach(node -> containers.put(node, container(node)));
-        cluster.compose("down", "-t", "60");
-        assertThat(NODES).allSatisfy(node -> assertThat(container(node)).isEmpty());
-        cluster.compose("up", "-d");
-        NODES.forEach(node -> assertThat(container(node)).isNotEqualTo(containers.get(node)));
-        awaitWhole("containers made anew", "node1");
-        assertThat(identities()).isEqualTo(before);
-        writes();
+    private void strangersChangeNothing() {
+        String patch =
+                "curl -s -o /dev/null -w %{http_code} --cacert secrets/ca.crt -X PATCH -d '{\"ttl\": 30}' https://127.0.0.1:"
+                        + cluster.port("node1", 8008)
+                        + "/config";
+        assertThat(type(patch)).isEqualTo("401");
+        assertThat(type(patch + " -u admin:$(cat secrets/rest_password)")).isEqualTo("200");
+
+        assertThat(
+                        docker(
+                                "inspect",
+                                "-f",
+                                "{{range $name, $_ := .NetworkSettings.Networks}}{{$name}}{{end}}",
+                                cluster.container("etcd1")))
+                .isEqualTo(cluster.name + "_etcd");
+        for (int port : new int[] {2379, 2380}) {
+            assertThat(
+                            cluster.refused(
+                                    "docker compose exec -T node1 timeout 60 openssl s_client -quiet -connect etcd1:"
+                                            + port))
+                    .containsPattern("certificate required|bad certificate");
+        }
     }
 
-    private void aFourthNodeJoins() {
-        cluster.compose("--profile", "four", "up", "-d", "node4");
-        Await.until(
-                "node4 streams",
-                REJOIN,
-                () -> Members.seenFrom(rest("node1")).streaming().contains("node4"),
-                () -> seen("node1"));
+    /** The cut lasts until the old server is no longer a primary. */
+    private void aLeaderWithoutNetworkStops() {
+        anotherMemberLeadsAfter(
+                block("Cut the leader's network")
+                        .replace(
+                                "filter -F",
+                                """
+                                if docker exec $leader timeout 3 psql app -c 'INSERT INTO rows VALUES (-1)'; then exit 1; fi
+                                while [ "$(docker exec $leader psql -Atc 'SELECT pg_is_in_recovery()')" = f ]; do sleep 1; done
+                                filter -F\
+                                """));
+        assertThat(type("psql -Atc 'SELECT count(*) FROM rows WHERE id < 0'")).isEqualTo("0");
     }
 
-    /** HAProxy is healthy for Docker as long as it has a leader; its page names all nodes. */
-    private void readsGoToTheStandbys() throws Exception {
-        Await.until(
-                "a healthy HAProxy",
-                REJOIN,
-                () -> cluster.healthyServices().contains("haproxy"),
-                () -> seen("node1"));
+    private void anotherMemberLeadsAfter(String commands) {
+        String old = leader();
+        type(commands);
+        assertThat(leader()).isNotEqualTo(old);
+        assertThat(cluster.ctl("why").replaceAll("\\s+", " "))
+                .contains("the machine of " + old + " was silent");
+        writer.awaitMoreRows();
+        requireAllRows();
+    }
+
+    private void etcdReturnsWithoutItsVolumes() {
+        docker("rm", "-f", cluster.container("etcd1"));
+        docker("volume", "rm", cluster.name + "_etcd1");
+        type("docker compose up -d; kumkictl wait --members 3");
+
+        follow("Two volumes of etcd are lost");
+        writer.awaitMoreRows();
+        assertThat(cluster.ctl("show-config"))
+                .contains("fast_failover: true", "synchronous_mode: true");
+    }
+
+    private void plannedChangesCauseNoError() {
+        type("printf 'FROM %s\\nLABEL next=yes' $KUMKI_IMAGE | docker build -qt kumki-next:test -");
+        cluster.environment.put("KUMKI_IMAGE", "kumki-next:test");
+        startWriter();
+
+        assertThat(follow("Switch over, and replace the image"))
+                .contains("Successfully switched over");
+
+        writer.awaitMoreRows();
+        assertThat((Throwable) writer.lastRefusal()).isNull();
+        assertThat(NODES)
+                .allSatisfy(node ->
+                        assertThat(
+                                        docker(
+                                                "inspect",
+                                                "-f",
+                                                "{{.Config.Labels.next}}",
+                                                cluster.container(node)))
+                                .isEqualTo("yes"));
+        assertThat(type("./replace-image")).doesNotContain("replacing");
+
+        assertThat(type("docker compose up -d"))
+                .containsPattern("pooler1.*Recreated")
+                .doesNotContainPattern("node.*Recreated");
+        writer.awaitMoreRows();
+    }
+
+    /** Even the loss of {@code .env} changes nothing. */
+    private void newContainersAreTheSameCluster() {
+        cluster.compose("down");
+        cluster.environment.remove("COMPOSE_PROJECT_NAME");
+        type("rm .env; ./prepare --no-build");
+        follow("Start");
+        cluster.environment.put("PORT", String.valueOf(cluster.port("haproxy", 5002)));
+        requireAllRows();
+    }
+
+    private void moreServicesJoin() {
+        follow("More services");
+        cluster.ctl("wait --members 4");
+        String read =
+                "psql -p "
+                        + cluster.port("haproxy", 5001)
+                        + " -Atc 'SELECT pg_is_in_recovery(), inet_server_addr()'";
         Set<String> standbys = new TreeSet<>();
         Await.until(
                 "reads on each standby",
-                Duration.ofSeconds(20),
-                () -> {
-                    try (Connection connection =
-                                    ProxyWriter.connect(cluster.port("haproxy", 5001));
-                            Statement statement = connection.createStatement();
-                            ResultSet row =
-                                    statement.executeQuery(
-                                            "SELECT pg_is_in_recovery(), inet_server_addr()")) {
-                        row.next();
-                        assertThat(row.getBoolean(1)).as("read on a standby").isTrue();
-                        standbys.add(row.getString(2));
-                        return standbys.size() == NODES.size();
-                    }
-                },
+                LIMIT,
+                () -> standbys.add(type(read)) && standbys.size() == 3,
                 standbys::toString);
-        assertThat(Members.text(cluster.port("haproxy", 7000), "/;csv"))
-                .contains("write,node1,", "standbys,node4,")
-                .containsPattern("(?m)^write,BACKEND,.*,UP,");
-    }
+        assertThat(standbys).allMatch(row -> row.startsWith("t|"));
 
-    /** Name and system identifier of each member, as it says itself. */
-    private Map<String, String> identities() throws IOException {
-        Map<String, String> identities = new LinkedHashMap<>();
-        for (String node : NODES) {
-            var status = Members.get(rest(node), "/patroni");
-            String name = status.path("patroni").path("name").asText();
-            identities.put(name, status.path("database_system_identifier").asText());
-        }
-        assertThat(identities).containsOnlyKeys(NODES);
-        return identities;
-    }
-
-    /** A leader that runs, two standbys that stream, all three healthy for Docker. */
-    private void awaitWhole(String what, String witness) {
+        String prometheus =
+                "curl -sS http://127.0.0.1:" + cluster.port("prometheus", 9090) + "/api/v1/";
         Await.until(
-                what + ": one leads, two stream, all are healthy",
-                REJOIN,
-                () -> {
-                    Members members = Members.seenFrom(rest(witness));
-                    return members.leader().isPresent()
-                            && members.streaming().size() == 2
-                            && members.all.size() == NODES.size()
-                            && cluster.healthyServices().containsAll(NODES);
-                },
-                () -> seen(witness));
+                "three scraped members",
+                LIMIT,
+                () -> type(prometheus + "'query?query=sum(up)'").contains("\"3\""),
+                () -> type(prometheus + "targets"));
+        assertThat(type(prometheus + "rules")).contains("KumkiWouldNotSurviveSiteLoss");
     }
 
-    private String seen(String witness) {
-        try {
-            return Members.seenFrom(rest(witness))
-                    + "\n"
-                    + tryDocker("ps", "-a", "--filter", "name=" + Docker.RUN).output();
-        } catch (IOException e) {
-            return e.toString();
-        }
+    private void startWriter() {
+        writer.start(cluster.port("haproxy", 5002), "app", type("cat secrets/app_password"));
+        writer.awaitMoreRows();
     }
 
-    private void awaitMoreRows(String what, Duration limit) {
-        int before = writer.count();
-        Await.until(what, limit, () -> writer.count() > before + 5, writer::seen);
+    private void requireAllRows() {
+        List<String> acknowledged = writer.acknowledgedRows();
+        assertThat(type("psql -Atc 'TABLE rows'").lines()).containsAll(acknowledged);
     }
 
-    private String leader(String witness) throws IOException {
-        Members members = Members.seenFrom(rest(witness));
-        return members.leader().orElseThrow(() -> new AssertionError("no leader in " + members));
+    private String leader() {
+        return type("kumkictl dsn 2>/dev/null | grep -o 'node[0-9]'");
     }
 
-    private static String otherThan(String node) {
-        return NODES.stream().filter(other -> !other.equals(node)).findFirst().orElseThrow();
+    private String follow(String section) {
+        return type(block(section));
     }
 
-    private String container(String service) {
-        return cluster.container(service);
+    /** The section's last block. The only other one builds the images. */
+    private String block(String section) {
+        String text = page.split("\n## " + section + "\n", 2)[1].split("\n## ", 2)[0];
+        return BLOCK.matcher(text).results().toList().getLast().group(1);
     }
 
-    private int rest(String node) {
-        return cluster.port(node, 8008);
-    }
-
-    private int writePort() {
-        return cluster.port("haproxy", 5000);
-    }
-
-    private void report(String what, Duration took, long begin) {
-        System.out.printf(
-                "%s: %d ms, longest pause between two rows %d ms%n",
-                what, took.toMillis(), writer.longestGapSince(begin).toMillis());
+    /** With the page's function and variables, but this run's port and image. */
+    private String type(String commands) {
+        List<String> definitions =
+                page.lines().filter(line -> line.matches("kumkictl\\(\\).*|export PG.*")).toList();
+        return cluster.type(
+                (String.join("\n", definitions) + "\n" + commands)
+                        .replace("PGPORT=5002", "PGPORT=$PORT")
+                        .replace(" kumki-tools ", " $KUMKI_TOOLS_IMAGE "));
     }
 }

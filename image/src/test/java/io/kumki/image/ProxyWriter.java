@@ -2,49 +2,52 @@ package io.kumki.image;
 
 import java.sql.Connection;
 import java.sql.DriverManager;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Writes numbered rows through HAProxy's write port and remembers what was acknowledged. */
+/** Writes numbered rows through one connection to HAProxy, and remembers what was acknowledged. */
 final class ProxyWriter {
 
     private static final long PAUSE_MS = 20;
 
     private final List<Long> rows = new ArrayList<>();
-    private final List<Long> nanos = new ArrayList<>();
+
     private @Nullable Thread thread;
     private volatile boolean running;
     private volatile @Nullable SQLException lastRefusal;
 
     /** Goes on with the row after the last one. */
-    void start(int port) {
+    void start(int port, String role, String password) {
         stop();
+        lastRefusal = null;
         running = true;
         long next = rows.isEmpty() ? 1 : rows.getLast() + 1_000_000;
-        thread = Thread.ofPlatform().name("writer").start(() -> write(port, next));
+        thread =
+                Thread.ofPlatform()
+                        .name("writer")
+                        .daemon()
+                        .start(() -> write(url(port, role, password), next));
     }
 
     static Connection connect(int port) throws SQLException {
-        return DriverManager.getConnection(
-                "jdbc:postgresql://127.0.0.1:"
-                        + port
-                        + "/postgres?connectTimeout=2&socketTimeout=5",
-                "postgres",
-                ComposeProject.PASSWORD);
+        return DriverManager.getConnection(url(port, "postgres", ComposeProject.PASSWORD));
     }
 
-    private void write(int port, long first) {
+    /** To the database with the role's name. The driver keeps its defaults. */
+    private static String url(int port, String role, String password) {
+        return "jdbc:postgresql://127.0.0.1:%d/%s?user=%2$s&password=%s"
+                .formatted(port, role, password);
+    }
+
+    private void write(String url, long first) {
         long next = first;
         while (running) {
-            try (Connection connection = connect(port);
+            try (Connection connection = DriverManager.getConnection(url);
                     Statement statement = connection.createStatement()) {
                 while (running) {
                     long row = next++;
@@ -72,38 +75,27 @@ final class ProxyWriter {
 
     private synchronized void acknowledged(long row) {
         rows.add(row);
-        nanos.add(System.nanoTime());
     }
 
-    synchronized int count() {
+    private synchronized int count() {
         return rows.size();
     }
 
-    /** The longest time without an acknowledgement since then, until the last one. */
-    synchronized Duration longestGapSince(long beginNanos) {
-        long longest = 0;
-        for (int i = 1; i < nanos.size(); i++) {
-            if (nanos.get(i) - beginNanos > 0) {
-                longest = Math.max(longest, nanos.get(i) - nanos.get(i - 1));
-            }
-        }
-        return Duration.ofNanos(longest);
+    void awaitMoreRows() {
+        int before = count();
+        Await.until("more rows", Duration.ofSeconds(60), () -> count() > before + 5, this::seen);
     }
 
-    /** Acknowledged rows that aren't there. */
-    synchronized Set<Long> missing(int port) throws SQLException {
-        Set<Long> missing = new TreeSet<>(rows);
-        try (Connection connection = connect(port);
-                Statement statement = connection.createStatement();
-                ResultSet found = statement.executeQuery("SELECT id FROM rows")) {
-            while (found.next()) {
-                missing.remove(found.getLong(1));
-            }
-        }
-        return missing;
+    synchronized List<String> acknowledgedRows() {
+        return rows.stream().map(String::valueOf).toList();
     }
 
-    String seen() {
+    /** The last error since the start. */
+    @Nullable SQLException lastRefusal() {
+        return lastRefusal;
+    }
+
+    private String seen() {
         return count() + " rows, last refusal: " + lastRefusal;
     }
 

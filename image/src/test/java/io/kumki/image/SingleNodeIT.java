@@ -29,6 +29,7 @@ class SingleNodeIT {
     @Test
     void itIsSoonHealthyAndStopsCleanly() throws Exception {
         try (ComposeProject single = new ComposeProject("single", "single.yml")) {
+            single.prepare();
             single.compose("up", "-d");
             String node = single.container("node");
             Await.until(

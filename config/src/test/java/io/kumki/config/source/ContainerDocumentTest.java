@@ -75,8 +75,7 @@ class ContainerDocumentTest {
                 .contains(
                         "| ports | 5432 PostgreSQL, 6432 the optional [pooler](../tasks/pooler.md), 8008 REST |");
         String readme = Files.readString(TOP.resolve("compose/README.md"));
-        for (String file :
-                new String[] {"compose/ha.yml", "compose/single.yml", "compose/citus.yml"}) {
+        for (String file : new String[] {"compose/ha.yml", "compose/defaults.yml"}) {
             assertThat(readme)
                     .contains(
                             found(file, "\\$\\{(\\w+):-").stream()
