@@ -9,7 +9,7 @@ fullnameOverride: ""
 replicas: 3
 # One server without etcd. "replicas", "etcd" and "cluster" don't apply.
 standalone: false
-# On OpenShift, the members get one more right, and the IDs 999 are left out of podSecurityContext. True or false overrides the detection.
+# On OpenShift, the members get one more right, and the IDs 999 are left out of podSecurityContext. "helm template" needs true.
 openShift: auto
 
 # compose/prepare builds this image and etcd's.
@@ -83,7 +83,8 @@ walPersistence:
   size: ""
   storageClass: ""
 # A member with an empty volume starts only once that is as large as the other members' largest. It raises its claim itself.
-growNewVolumes: true
+# "auto" is true for a release that "helm install" has made since 0.6.
+growNewVolumes: auto
 
 # For the clients of PostgreSQL and the pooler. By default, the chart issues a certificate that names the Services.
 tls:

@@ -16,11 +16,14 @@
 {{ if kindIs "bool" .Values.openShift | ternary .Values.openShift (.Capabilities.APIVersions.Has "security.openshift.io/v1") }}true{{ end }}
 {{- end }}
 
-{{/* OpenShift refuses the default 999, and assigns IDs itself. A release that has been allowed 999 keeps it, because its files have that owner. */}}
+{{/*
+OpenShift refuses the default 999, and assigns IDs itself. A release that has been allowed 999 keeps it, because its files have that owner.
+"helm template" can't see that, so it needs openShift = true.
+*/}}
 {{- define "kumki.podSecurityContext" -}}
 {{- $all := (first .).Values }}
 {{- $own := (eq (last .) "etcd" | ternary $all.etcd $all).podSecurityContext | default dict }}
-{{- if include "kumki.onOpenShift" (first .) }}
+{{- if and (include "kumki.onOpenShift" (first .)) (or (kindIs "bool" $all.openShift) (include "kumki.byHelm" (first .))) }}
 {{- $deployed := include "kumki.deployed" . | fromJson | dig "securityContext" dict }}
 {{- range list "runAsUser" "runAsGroup" "fsGroup" }}
 {{- if and (eq (get $own . | int) 999) (ne (get $deployed . | int) 999) }}{{ $own = omit $own . }}{{ end }}

@@ -1,7 +1,14 @@
 {{/* Kubernetes makes each new claim with the size of the installation, even if the other members' claims have grown since. */}}
 
+{{/* The account that upgrades a release from before 0.6 may have no rights to claims, and then can't grant any. */}}
 {{- define "kumki.growsVolumes" -}}
-{{ if not (or .Values.standalone (eq (toString .Values.growNewVolumes) "false")) }}true{{ end }}
+{{- $grows := .Values.growNewVolumes }}
+{{- if not (kindIs "bool" $grows) }}
+{{- $deployed := include "kumki.deployed" (list . "member") | fromJson }}
+{{- $grows = and (not $deployed) (include "kumki.byHelm" .) }}
+{{- range $deployed.initContainers }}{{ $grows = or $grows (eq .name "grow-volumes") }}{{ end }}
+{{- end }}
+{{- if and $grows (not .Values.standalone) }}true{{ end }}
 {{- end }}
 
 {{- define "kumki.claimNames" -}}

@@ -41,6 +41,7 @@ step_last_release() {
     # etcd has run with the earlier default, and keeps it.
     upgrade --set image.tag=
     expect "the list of images" "$(images_of shop)" "kumki:$version kumki-tools:latest"
+    [[ $(field role/shop-member .rules) != *claims* ]] || fail "the upgrade has needed a right that the last release didn't"
     check_cluster
     helm rollback shop 1
 }

@@ -25,7 +25,7 @@ class ChartTest {
     private static final String MEMBERS = "/StatefulSet/shop/spec/template";
     private static final String ETCD = "/StatefulSet/shop-etcd/spec/template";
     private static final String OPTIONS =
-            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,monitoring.exporter.enabled=true,database.version=17,zones.readNodes=true,"
+            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,monitoring.exporter.enabled=true,database.version=17,zones.readNodes=true,growNewVolumes=true,"
                     + "walg.enabled=true,walg.s3.bucket=safe,walg.s3.endpoint=s3.invalid,walg.existingSecret=keys,walg.caSecret=ca,walg.options.repo1-bundle=true";
 
     @Test
@@ -115,11 +115,12 @@ class ChartTest {
     void onlyOpenShiftGetsItsRightAndAssignsTheUser() throws Exception {
         String right = "endpointslices/restricted";
 
-        assertThat(onOpenShift(OPTIONS))
+        assertThat(onOpenShift(OPTIONS + ",openShift=true"))
                 .contains(right, "privkey.pem")
                 .doesNotContain("runAsUser", "runAsGroup", "\"fsGroup\"");
-        assertThat(onOpenShift("podSecurityContext.runAsUser=1000650000"))
+        assertThat(onOpenShift("openShift=true,podSecurityContext.runAsUser=1000650000"))
                 .contains("\"runAsUser\":1000650000");
+        assertThat(onOpenShift("")).contains(right, "\"runAsUser\":999");
         assertThat(onOpenShift("openShift=false"))
                 .contains("\"runAsUser\":999")
                 .doesNotContain(right);
@@ -133,8 +134,8 @@ class ChartTest {
     }
 
     @Test
-    void theMembersNeedNoRightToClaimsThatTheyDontGrow() throws Exception {
-        assertThat(Helm.render("growNewVolumes=false").toString())
+    void withoutAViewOfTheClusterTheInstallerNeedsNoNewRight() throws Exception {
+        assertThat(Helm.render("").toString())
                 .doesNotContain("persistentvolumeclaims", "initContainers");
     }
 

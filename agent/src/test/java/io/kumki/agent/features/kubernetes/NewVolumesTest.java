@@ -25,7 +25,7 @@ class NewVolumesTest {
 
     @BeforeEach
     void anotherMembersVolumeHasGrown(@TempDir Path home) throws Exception {
-        release = new Release(home).apply("walPersistence.size=1Gi");
+        release = new Release(home).apply("growNewVolumes=true,walPersistence.size=1Gi");
         release.api.allows =
                 (verb, path) ->
                         release.roleAllows("shop-member", verb.equals("get") ? "list" : verb, path);
