@@ -23,7 +23,7 @@ with_backups=(-f tools/test/kubernetes/backups.yml)
 
 secret() { field "secret/$1" ".data.${2//./\\.}" | base64 -d; } # NAME KEY
 doctor_says() { [[ $(ctl doctor 2>&1) == *"$1"* ]]; }
-processes() { kubectl get pods -l app.kubernetes.io/component=member -o 'jsonpath={..containerID}'; }
+processes() { kubectl get pods -l app.kubernetes.io/component=member -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'; }
 
 install_release() { # COMMIT HELM-ARGUMENT...
     git archive "--prefix=$1/" "$1" chart | tar -x -C "$work"
