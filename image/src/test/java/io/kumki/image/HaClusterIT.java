@@ -11,11 +11,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Follows {@code compose/README.md} while a client writes. No step may lose an acknowledged row.
  */
+@Tag("cluster")
 class HaClusterIT {
     private static final List<String> NODES = List.of("node1", "node2", "node3");
     private static final Duration LIMIT = Duration.ofSeconds(90);

@@ -7,12 +7,14 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A cluster from the last release's compose files and image stays as it is, until it adopts the new
  * defaults.
  */
+@Tag("cluster")
 class OlderClusterIT {
     private static final String RELEASE = System.getenv("KUMKI_TEST_RELEASE");
 
