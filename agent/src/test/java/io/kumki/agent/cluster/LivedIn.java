@@ -98,11 +98,12 @@ final class LivedIn {
         assertAfter("the commit", primary, List.of("prepared payment", "rows of payments"));
     }
 
-    /** What the slot's consumer would do. */
+    /** What the slot's consumer would do before it disconnects, and autovacuum afterwards. */
     void consume(TestNode primary) throws SQLException {
         execute(
                 primary,
                 "SELECT pg_replication_slot_advance('lived_feed', pg_current_wal_flush_lsn())");
+        execute(primary, "ANALYZE pg_class");
     }
 
     private void assertDifferences(String step, Map<String, String> now, List<String> changed) {

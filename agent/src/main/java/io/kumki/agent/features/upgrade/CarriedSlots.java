@@ -14,7 +14,7 @@ import java.util.function.Predicate;
 
 /**
  * The primary's replication slots, which the new version must have before a client writes. A
- * consumer's slot is never advanced. Calls block.
+ * consumer's slot is never advanced past a change. Calls block.
  */
 record CarriedSlots(int major, List<Slot> slots) {
     /** From this version on, pg_upgrade checks and carries logical slots itself. */
@@ -139,16 +139,32 @@ record CarriedSlots(int major, List<Slot> slots) {
 
     /** After the stop, because clients that bypass the poolers can write until then. */
     void verifyDrained(Sandbox sandbox, Path old) throws IOException, SQLException {
-        if (major < CARRIES_LOGICAL && slots.stream().anyMatch(Slot::logical)) {
-            sandbox.visit(
-                    old,
-                    List.of("-b"),
-                    server -> {
-                        Optional<String> behind = unconsumed(server, _ -> true);
-                        if (behind.isPresent()) {
-                            throw new IOException(behind.get());
-                        }
-                    });
+        Predicate<Slot> unproven =
+                slot -> slot.logical() && (major < CARRIES_LOGICAL || !slot.active);
+        if (slots.stream().anyMatch(unproven)) {
+            sandbox.visit(old, List.of("-b"), server -> finishDraining(server, unproven));
+        }
+    }
+
+    /**
+     * Fails if one of these slots has changes. Otherwise moves it to the end of the WAL, because
+     * pg_upgrade also refuses transactions without a change, such as autovacuum's ANALYZE.
+     *
+     * @param server one that no client can reach
+     */
+    void finishDraining(Queries server, Predicate<Slot> which) throws IOException, SQLException {
+        Optional<String> behind = unconsumed(server, which);
+        if (behind.isPresent()) {
+            throw new IOException(behind.get());
+        }
+        for (Slot slot : slots) {
+            if (major >= CARRIES_LOGICAL && slot.logical() && which.test(slot)) {
+                server.in(slot.database)
+                        .execute(
+                                "SELECT pg_replication_slot_advance("
+                                        + Sql.literal(slot.name)
+                                        + ", pg_current_wal_flush_lsn())");
+            }
         }
     }
 

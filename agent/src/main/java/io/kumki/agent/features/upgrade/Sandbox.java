@@ -92,7 +92,8 @@ public final class Sandbox implements AutoCloseable {
     /** Starts a server with these further settings, and stops it cleanly after the visit. */
     public void visit(Path data, List<String> more, Visitor visitor)
             throws IOException, SQLException {
-        Queries queries = new Queries(home.target(Optional.of(superuser), "template1", "upgrade"));
+        Queries queries =
+                new Queries(home.target(data, Optional.of(superuser), "template1", "upgrade"));
         server(data)
                 .visit(
                         Stream.concat(settings(data).stream(), more.stream()).toList(),

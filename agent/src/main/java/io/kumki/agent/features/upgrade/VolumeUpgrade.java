@@ -199,7 +199,7 @@ public final class VolumeUpgrade {
                 throw new IOException("it has Citus, which needs upgrade steps of its own");
             }
             refuse(CatalogObstacles.of(server));
-            refuse(survey.slots.unconsumed(server, _ -> true).stream().toList());
+            survey.slots.finishDraining(server, _ -> true);
             warnOfCollations(server, old.major());
             found.add(survey);
         });

@@ -25,14 +25,17 @@ public record ServerHome(Path path) implements AutoCloseable {
                         Files.isWritable(usual) ? usual : Path.of("/dev/shm"), prefix));
     }
 
-    /** The server that runs here. It asks for no password. */
-    public PgConnections.Target target(Optional<String> role, String database, String purpose) {
-        return PgConnections.Target.of(
+    /** The server of that data directory, which runs here. It asks for no password. */
+    public PgConnections.Target target(
+            Path data, Optional<String> superuser, String database, String purpose) {
+        return new PgConnections.Target(
                 path.toString(),
                 PORT,
                 database,
-                new PostgresConfig.Credentials(role, Optional.empty(), new TreeMap<>()),
-                purpose);
+                new PostgresConfig.Credentials(superuser, Optional.empty(), new TreeMap<>()),
+                "Kumki " + purpose,
+                Optional.empty(),
+                Optional.of(data));
     }
 
     Path write(String name, String text) throws IOException {

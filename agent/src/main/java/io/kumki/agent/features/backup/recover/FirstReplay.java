@@ -94,7 +94,7 @@ record FirstReplay(
         try {
             lastCommit =
                     server.recover(
-                            settings(server, feed), cancellation, () -> adapt(home, catalog));
+                            settings(server, feed), cancellation, () -> adapt(server, catalog));
         } catch (IOException e) {
             throw String.valueOf(e.getMessage()).contains("before configured recovery target")
                     ? new IOException(
@@ -145,10 +145,15 @@ record FirstReplay(
         return settings;
     }
 
-    private void adapt(ServerHome home, RestoredCatalog catalog) throws IOException, SQLException {
+    private void adapt(IsolatedServer isolated, RestoredCatalog catalog)
+            throws IOException, SQLException {
         PgConnections.Target server =
-                home.target(
-                        postgres.superuser().username(), postgres.listen().database(), "recovery");
+                isolated.home()
+                        .target(
+                                isolated.data(),
+                                postgres.superuser().username(),
+                                postgres.listen().database(),
+                                "recovery");
         if (citus.isPresent()) {
             if (lacksPoint(from, othersRun)) {
                 throw new IOException(

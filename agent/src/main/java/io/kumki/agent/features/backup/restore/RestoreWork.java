@@ -150,6 +150,7 @@ record RestoreWork(
         try (ServerHome home = ServerHome.create("kumki-restore")) {
             PgConnections.Target target =
                     home.target(
+                            data,
                             postgres.superuser().username(),
                             postgres.listen().database(),
                             "restore");
