@@ -25,21 +25,21 @@ paths:
   /:
     get:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -47,21 +47,21 @@ paths:
   /primary:
     get:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -69,21 +69,21 @@ paths:
   /master:
     get:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -91,21 +91,21 @@ paths:
   /read-write:
     get:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 on the leader, unless its lease has ended or its server can't commit
+      summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
@@ -1491,7 +1491,7 @@ paths:
   /citus:
     get:
       tags: [health]
-      summary: 200 if every Citus group has a running, registered primary (Kumki only)
+      summary: 200 if the Citus groups that this member checks have running primaries and no problems (Kumki only)
       responses:
         '200':
           description: healthy
@@ -1506,14 +1506,14 @@ paths:
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
-      summary: 200 if every Citus group has a running, registered primary (Kumki only)
+      summary: 200 if the Citus groups that this member checks have running primaries and no problems (Kumki only)
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
-      summary: 200 if every Citus group has a running, registered primary (Kumki only)
+      summary: 200 if the Citus groups that this member checks have running primaries and no problems (Kumki only)
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '503': {$ref: '#/components/responses/Bare503'}

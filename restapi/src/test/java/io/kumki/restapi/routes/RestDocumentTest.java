@@ -2,6 +2,7 @@ package io.kumki.restapi.routes;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.restapi.OpenApi;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,13 +26,29 @@ class RestDocumentTest {
     private static final Pattern METHOD = Pattern.compile("-X ([A-Z]+)");
 
     @Test
-    void theRouteTablesAreThoseOfOpenApi() throws IOException {
+    void theHealthChecksAreThoseOfOpenApi() throws IOException {
         String current = RestPage.regenerated(Files.readString(PAGE));
 
         if (Boolean.getBoolean("kumki.write-routes")) {
             Files.writeString(PAGE, current);
         }
         assertThat(PAGE).as("outdated: run \"make pages\"").hasContent(current);
+    }
+
+    @Test
+    void exactlyTheCallsUnderReadingAreOpen() throws IOException {
+        String page = Files.readString(PAGE);
+        String reading = page.substring(page.indexOf("## Reading"), page.indexOf("## Control"));
+        Set<String> open = new TreeSet<>();
+        Pattern.compile("(?:\\$ curl .*:8008|`GET )(/[a-z./]+)")
+                .matcher(reading)
+                .results()
+                .forEach(call -> open.add("GET " + call.group(1)));
+
+        assertThat(OpenApi.DOCUMENT.routes())
+                .filteredOn(route -> !route.isHealthCheck())
+                .allMatch(route ->
+                        route.isProtected() != open.contains(route.method() + " " + route.path()));
     }
 
     @Test

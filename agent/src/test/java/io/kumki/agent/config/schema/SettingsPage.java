@@ -8,12 +8,18 @@ import io.kumki.dcs.cluster.DynamicKeys;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Writes the tables of {@code docs/reference/settings.md} from {@link Settings}. */
 final class SettingsPage {
 
     static final String DYNAMIC = "bootstrap.dcs.";
+
+    /** Options of a role that only pass on libpq's options of the same names. */
+    private static final Pattern LIBPQ_OPTION =
+            Pattern.compile(
+                    "postgresql\\.authentication\\.\\w+\\.(ssl\\w+|gssencmode|channel_binding)");
 
     private SettingsPage() {}
 
@@ -65,14 +71,16 @@ final class SettingsPage {
     private static String rows(List<Setting> settings) {
         if (settings.getFirst().listing() == Listing.CURRENT) {
             return settings.stream()
-                    .map(setting ->
-                            row(
-                                    key(setting),
-                                    allowed(setting),
-                                    defaultOf(setting),
-                                    setting.meaning()))
-                    .distinct()
-                    .collect(Collectors.joining());
+                            .filter(setting -> !LIBPQ_OPTION.matcher(setting.path()).matches())
+                            .map(setting ->
+                                    row(
+                                            key(setting),
+                                            allowed(setting),
+                                            defaultOf(setting),
+                                            setting.meaning()))
+                            .distinct()
+                            .collect(Collectors.joining())
+                    + libpqRow(settings);
         }
         Map<String, String> keysByNote = new LinkedHashMap<>();
         settings.forEach(setting ->
@@ -80,6 +88,23 @@ final class SettingsPage {
         return keysByNote.entrySet().stream()
                 .map(note -> row(note.getValue(), note.getKey()))
                 .collect(Collectors.joining());
+    }
+
+    /** One row for all of libpq's options, which its own manual explains. */
+    private static String libpqRow(List<Setting> settings) {
+        String options =
+                settings.stream()
+                        .flatMap(setting -> LIBPQ_OPTION.matcher(setting.path()).results())
+                        .map(option -> "`" + option.group(1) + "`")
+                        .distinct()
+                        .collect(Collectors.joining(", "));
+        return options.isEmpty()
+                ? ""
+                : row(
+                        "`postgresql.authentication.ROLE.OPTION`",
+                        "as in libpq",
+                        "",
+                        "libpq's " + options);
     }
 
     private static String row(String... cells) {
@@ -92,11 +117,14 @@ final class SettingsPage {
         return "`" + path.replaceFirst("\\.(superuser|replication|rewind)\\.", ".ROLE.") + "`";
     }
 
-    /** Without the hints that only an error message needs. */
+    /** Without the hints that only an error message needs, and what the page defines once. */
     private static String allowed(Setting setting) {
         return setting.form()
                 .expected()
                 .replaceAll(" \\(.*?\\)|;.*| with a port .*| to 2147483647", "")
+                .replaceFirst("^a text that isn't empty, without slash.*", "a name")
+                .replaceFirst("^an integer from (?=\\d+ to )|^one of |^an address (?=HOST)", "")
+                .replaceFirst("^an integer (from|of at least) ", "at least ")
                 .replace("on or off", "true or false");
     }
 
