@@ -36,7 +36,7 @@ state=new cluster=
 if [ ! -d $volume/data/member/wal ]; then
     rm -f $volume/old-ports-closed
     if is_open "${others[0]}" && is_open "${others[1]}" && ! { [ "$CLOSE_OLD_PORTS" = true ] && others_listen 2389; }; then use_old_ports; fi
-    cluster=$(join_cluster "$POD" "$scheme://$own:$peer_port" docs/tasks/kubernetes.md)
+    cluster=$(join_cluster "$POD" "$scheme://$own:$peer_port" docs/tasks/etcd.md)
     [ -z "$cluster" ] || state=existing
 elif [ ! -e $volume/old-ports-closed ]; then
     [ "$CLOSE_OLD_PORTS" = true ] && move_to_new_ports || use_old_ports

@@ -95,9 +95,9 @@
 {{- end }}
 {{- end }}
 {{- if and $members (ne (len $members.spec.volumeClaimTemplates) (empty (.Values.walPersistence).size | ternary 1 2)) }}
-{{- fail "walPersistence.size: Kubernetes can't add a volume to a release, or remove one; restore the value, or see \"Add a WAL volume\" in docs/tasks/kubernetes.md" }}
+{{- fail "walPersistence.size: Kubernetes can't add a volume to a release, or remove one; restore the value, or see \"Add a WAL volume\" in docs/tasks/machines.md" }}
 {{- end }}
 {{- $before := $members | dig "metadata" "annotations" "kumki.io/store" $store }}
 {{- if ne $before $store }}
-{{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Change the store\" in docs/tasks/kubernetes.md" $before $store) }}
+{{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Move to another etcd\" in docs/tasks/machines.md" $before $store) }}
 {{- end }}

@@ -12,7 +12,7 @@ public final class EtcdOutage {
     private static final String CODE = "no_etcd_majority";
 
     private static final String REMEDY =
-            "Start etcd's servers, or repair the network and the certificates. If most machines are lost for good, see \"After the loss of two machines\" in docs/tasks/machines.md.";
+            "Start etcd's servers, or repair the network and the certificates. If most machines are lost for good, see \"After the loss of two machines\" in docs/trouble/emergencies.md.";
 
     private EtcdOutage() {}
 

@@ -84,7 +84,7 @@ public record Verdict(
                 Check.etcd
                         .critical(
                                 error,
-                                "Fix this first: nothing else could be checked. After a loss of machines, see docs/tasks/machines.md.")
+                                "Fix this first: nothing else could be checked. After a loss of machines, see docs/trouble/emergencies.md.")
                         .openly("this member can't read etcd, so nothing else could be checked"));
     }
 

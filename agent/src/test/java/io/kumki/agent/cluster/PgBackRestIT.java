@@ -14,8 +14,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
 /**
- * pgBackRest as docs/tasks/replica-creation.md configures it: a replica made from the repository,
- * and a new cluster bootstrapped from it at a point in time.
+ * pgBackRest as docs/reference/rejoins-and-copies.md configures it: a replica made from the
+ * repository, and a new cluster bootstrapped from it at a point in time.
  */
 class PgBackRestIT {
 

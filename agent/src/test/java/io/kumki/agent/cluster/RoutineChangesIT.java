@@ -40,7 +40,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The changes of {@code docs/tasks/routine.md} in a real cluster from {@code kumkictl init}. */
+/** New applications, keys and passwords in a real cluster from {@code kumkictl init}. */
 class RoutineChangesIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);

@@ -8,7 +8,8 @@ public enum DumpKey implements Key {
     SECTION(key("dumps", Form.MAPPING)),
     DIRECTORY(
             key("dumps.directory", Form.OWN_DIRECTORY)
-                    .means("where scheduled [dumps](../tasks/dumps.md) go; off without the section")
+                    .means(
+                            "where scheduled [dumps](../tasks/backup.md#dumps) go; off without the section")
                     .required("directory: /var/backups/kumki")),
     ENABLED(
             key("dumps.enabled", Form.BOOLEAN)

@@ -146,7 +146,7 @@ public enum PostgresKey implements Key {
     CREATE_REPLICA_METHODS(
             key("postgresql.create_replica_methods", Form.TEXTS)
                     .means(
-                            "[how a member gets its data](../tasks/replica-creation.md#a-replica), in order")
+                            "[how a member gets its data](rejoins-and-copies.md#a-replica), in order")
                     .byDefault(List.of("basebackup"))),
     BASEBACKUP(
             key("postgresql.basebackup", Form.unchecked("a list or a mapping"))

@@ -253,7 +253,7 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
                 throw new CtlException(
                         "PostgreSQL runs on "
                                 + survivor.get().name()
-                                + ", but etcd has no quorum or no such cluster. That server may have the newest data. See \"After the loss of two machines\" in docs/tasks/machines.md");
+                                + ", but etcd has no quorum or no such cluster. That server may have the newest data. See \"After the loss of two machines\" in docs/trouble/emergencies.md");
             }
             return seen;
         }
@@ -271,7 +271,7 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
         String name = bundle.clusterOrGroup();
         if (request.needsRunningCluster(bundle.machine()) && !seen.exists(bundle.machine())) {
             throw new CtlException(
-                    "this machine can only join a running cluster, but %s wasn't found at %s. Check those machines and the firewall. If they are lost, see docs/tasks/machines.md"
+                    "this machine can only join a running cluster, but %s wasn't found at %s. Check those machines and the firewall. If they are lost, see docs/trouble/emergencies.md"
                             .formatted(name, bundle.cluster().layout().etcdUrls()));
         }
         if (request.recover() && backups.major().isEmpty()) {
@@ -287,7 +287,7 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
             throw new CtlException(
                     "the repository has backups of "
                             + name
-                            + ", but that cluster doesn't answer. If all its machines are lost, add --recover. If one still has its data, see docs/tasks/machines.md"
+                            + ", but that cluster doesn't answer. If all its machines are lost, add --recover. If one still has its data, see docs/trouble/emergencies.md"
                             + (bundle.machine().isWorker()
                                     ? ". A new group needs a number that was never used"
                                     : ""));

@@ -149,7 +149,7 @@ record WitnessInstaller(Session session, WitnessBundle bundle, InstallRequest re
             if (Ports.answers(member.address(), Machine.POSTGRES_PORT)
                     && Ports.answers(member.address(), Machine.REST_PORT)) {
                 throw new CtlException(
-                        "PostgreSQL runs on %s, but etcd has no quorum. See \"After the loss of two machines\" in docs/tasks/machines.md"
+                        "PostgreSQL runs on %s, but etcd has no quorum. See \"After the loss of two machines\" in docs/trouble/emergencies.md"
                                 .formatted(member.name()));
             }
         }

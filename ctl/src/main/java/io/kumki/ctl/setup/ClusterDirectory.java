@@ -235,7 +235,7 @@ public record ClusterDirectory(Path path) {
             throw new CtlException(
                     "the CA expired at "
                             + signer.validUntil()
-                            + ". Replace it as in docs/tasks/replace-ca.md");
+                            + ". Replace it as in docs/tasks/tls.md#replace-the-cas");
         }
         TlsIdentity identity = signer.issue(hosts.getFirst(), hosts, now);
         String trusted =

@@ -300,7 +300,7 @@ public record Layout(
             throw new CtlException(
                     "etcd can't run without "
                             + old.name()
-                            + ", so no machine could join. See \"After the loss of two machines\" in docs/tasks/machines.md");
+                            + ", so no machine could join. See \"After the loss of two machines\" in docs/trouble/emergencies.md");
         }
     }
 

@@ -34,7 +34,7 @@ public record Revision(String id, int number, int caStep) {
             throw new CtlException(
                     "phase "
                             + (caPhase() % PHASES + 1)
-                            + " comes first. See docs/tasks/replace-ca.md");
+                            + " comes first. See docs/tasks/tls.md#replace-the-cas");
         }
         return step;
     }

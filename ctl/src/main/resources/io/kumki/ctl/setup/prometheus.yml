@@ -1,4 +1,4 @@
-# Add this job to Prometheus's file, and copy ca.crt beside that file. docs/monitoring/README.md has the alerts.
+# Add this job to Prometheus's file, and copy ca.crt beside that file. docs/tasks/health.md#prometheus has the alerts.
 scrape_configs:
   - job_name: kumki
     scrape_interval: 10s

@@ -98,7 +98,7 @@ enum Variable {
     TIMEOUT(Family.MODES, "seconds that PostgreSQL may take to start or stop (`pg_ctl_timeout`)"),
     BACKUP_ENABLED(
             Family.MODES,
-            "`true`: scheduled [backups](../start/container.md#backups). Needs a repository in `PGBACKREST_REPO1_*`"),
+            "`true`: scheduled [backups](../tasks/backup.md#turn-them-on). Needs a repository in `PGBACKREST_REPO1_*`"),
     FROM_BACKUP_MODE(
             Family.MODES,
             "`recovery` or `clone`: create the cluster [from a repository](../tasks/recover.md)"),
@@ -122,7 +122,7 @@ enum Variable {
             Family.MODES, "the member that verifies. Default: the first streaming standby by name"),
     BACKUPS(
             Family.MODES,
-            "hourly [dumps](../tasks/dumps.md) into a volume at `/usr/local/openerp/backups`. Default: `true` with that volume or a filter"),
+            "hourly [dumps](../tasks/backup.md#dumps) into a volume at `/usr/local/openerp/backups`. Default: `true` with that volume or a filter"),
     BACKUP_ONLY_FILTER(Family.MODES, "dump only the databases whose names contain this text"),
     PGBOUNCER_ENABLED(
             Family.MODES,

@@ -36,7 +36,7 @@ public final class MachineCommand extends CtlCommand {
     private static final String UPDATE_PROMETHEUS =
             "Give the new file clients/prometheus.yml to Prometheus.";
     private static final String STILL_VALID =
-            "The old certificates and passwords still work. If a disk may be in other hands, see docs/tasks/replace-ca.md.";
+            "The old certificates and passwords still work. If a disk may be in other hands, see docs/tasks/tls.md#replace-the-cas.";
 
     @Override
     public Integer call() {

@@ -58,7 +58,7 @@ abstract class SetupCommand extends CtlCommand {
         if (ClusterDirectory.limitedByCa(first)) {
             console()
                     .printError(
-                            "Warning: the CA ends then too. Replace it as in docs/tasks/replace-ca.md.");
+                            "Warning: the CA ends then too. Replace it as in docs/tasks/tls.md#replace-the-cas.");
         }
         if (layout.etcdMachines().size() == 1) {
             console()

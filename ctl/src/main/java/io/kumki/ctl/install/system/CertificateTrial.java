@@ -88,7 +88,7 @@ public final class CertificateTrial implements AutoCloseable {
         return new CtlException(
                 "the CAs can't change yet, because "
                         + reason
-                        + ". All machines must run, and have the previous phase. See docs/tasks/replace-ca.md");
+                        + ". All machines must run, and have the previous phase. See docs/tasks/tls.md#replace-the-cas");
     }
 
     /** Empty if the port shows no certificate. */

@@ -25,7 +25,7 @@ final class IgnoredChanges {
                     new Choice(
                             "backups",
                             d -> d.options().backups().orElse("false"),
-                            "See \"Change the repository\" in docs/tasks/machines.md"),
+                            "See \"Change the repository\" in docs/tasks/backup.md"),
                     new Choice(
                             "rest_certificates",
                             d -> d.options().restCertificates(),

@@ -83,7 +83,7 @@ final class StorageChange {
                     differences().stream().filter(name -> name.matches(PLACE)).toList();
             if (repository.stanza().path("db").isEmpty() && !moved.isEmpty()) {
                 throw new CtlException(
-                        "with the new %s, the repository has nothing of %s. Correct that with kumkictl storage change FILE, or see \"Change the repository\" in docs/tasks/machines.md"
+                        "with the new %s, the repository has nothing of %s. Correct that with kumkictl storage change FILE, or see \"Change the repository\" in docs/tasks/backup.md"
                                 .formatted(String.join(", ", moved), bundle.clusterOrGroup()));
             }
             NodeFile.of(files)
@@ -128,7 +128,7 @@ final class StorageChange {
                                 name,
                                 storage
                                         ? "Remove it from all sections but [global]."
-                                        : "See \"Change the repository\" in docs/tasks/machines.md.");
+                                        : "See \"Change the repository\" in docs/tasks/backup.md.");
                     }
                 });
     }

@@ -67,7 +67,7 @@ public final class Survival {
         self = new MemberName(machine.name());
         if (cluster.layout().citus()) {
             throw new CtlException(
-                    "a Citus cluster needs a member of each group. See \"Citus groups\" in docs/tasks/machines.md");
+                    "a Citus cluster needs a member of each group. See \"A new etcd for Citus\" in docs/reference/machines.md");
         }
     }
 
@@ -131,7 +131,7 @@ public final class Survival {
                 || UNUSABLE.stream().map(data::resolve).anyMatch(Files::exists)) {
             throw new CtlException(
                     data
-                            + " has no complete data. See \"After the loss of all machines\" in docs/tasks/machines.md");
+                            + " has no complete data. See \"After the loss of all machines\" in docs/tasks/recover.md");
         }
         if (Tags.of(Section.of(session.config().root()).section("tags").values()).nofailover()) {
             throw new CtlException(
