@@ -158,7 +158,9 @@ record CarriedSlots(int major, List<Slot> slots) {
             throw new IOException(behind.get());
         }
         for (Slot slot : slots) {
-            if (major >= CARRIES_LOGICAL && slot.logical() && which.test(slot)) {
+            // The copy that was decoded shows no prepared transaction, but a two-phase consumer
+            // needs it.
+            if (major >= CARRIES_LOGICAL && slot.logical() && !slot.twoPhase && which.test(slot)) {
                 server.in(slot.database)
                         .execute(
                                 "SELECT pg_replication_slot_advance("
