@@ -1,4 +1,5 @@
 import io.kumki.ctl.command.Commands;
+import io.kumki.ctl.command.Examples;
 import io.kumki.ctl.session.Kumkictl;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -79,10 +80,9 @@ public final class Manuals {
             body.append(item(name + "(1)", summary(subcommand)));
             command(subcommand);
         }
-        String notes = joined(spec.usageMessage().footer());
-        if (!notes.isBlank()) {
-            body.append(".SH NOTES\n").append(text(notes));
-        }
+        body.append(".SH EXAMPLES\n.nf\n")
+                .append(text(String.join("\n", Examples.of(spec))))
+                .append(".fi\n");
         page(spec.qualifiedName("-"), summary(command), body.toString());
     }
 
@@ -118,7 +118,7 @@ public final class Manuals {
     /** Escapes text for roff, which reads a line that begins with a dot or quote as a request. */
     private static String text(String plain) {
         String escaped = plain.strip().replace("\\", "\\e").replace("-", "\\-");
-        return escaped.replaceAll("(?m)^(?=[.'])", "\\\\&") + "\n";
+        return escaped.replace("'", "\\(aq").replaceAll("(?m)^(?=[.])", "\\\\&") + "\n";
     }
 
     private void page(String name, String summary, String body) throws IOException {

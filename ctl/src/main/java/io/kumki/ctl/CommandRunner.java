@@ -1,6 +1,8 @@
 package io.kumki.ctl;
 
 import io.kumki.ctl.command.Commands;
+import io.kumki.ctl.command.Examples;
+import io.kumki.ctl.command.Hints;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
@@ -8,12 +10,10 @@ import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.session.Kumkictl;
 import io.kumki.ctl.session.Surroundings;
-import io.kumki.dcs.cluster.Spelling;
 import io.kumki.health.Finding;
 import io.kumki.health.Readiness;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,36 +37,47 @@ public final class CommandRunner {
     }
 
     /** 0: done; 1: {@code Error: …} or {@code Aborted!}; 2: the command line is wrong. */
+    /** 0: done; 1: {@code Error: …} or {@code Aborted!}; 2: the command line is wrong. */
     public int run(List<String> arguments) {
+        return parser(surroundings, arguments)
+                .setOut(surroundings.console().writer())
+                .setParameterExceptionHandler((failure, _) -> usage(failure))
+                .setExecutionExceptionHandler((failure, _, _) -> failed(failure))
+                .execute(arguments.toArray(String[]::new));
+    }
+
+    static CommandLine parser(Surroundings surroundings, List<String> arguments) {
         CommandLine line = new CommandLine(new Kumkictl(surroundings));
         Map<String, Supplier<Object>> commands = Commands.all();
         // reflection over all commands would take most of the start-up time, so only
         // the named one is loaded
-        commands.entrySet().stream()
-                .filter(command -> arguments.contains(command.getKey()))
-                .forEach(command -> line.addSubcommand(command.getKey(), command.getValue().get()));
-        if (line.getSubcommands().isEmpty()) {
-            commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
+        if (!arguments.contains("help") && arguments.stream().anyMatch(commands::containsKey)) {
+            commands.keySet().retainAll(arguments);
         }
+        commands.forEach((name, command) -> line.addSubcommand(name, command.get()));
         line.registerConverter(RoleFilter.class, text -> choice(text, RoleFilter.values()));
         line.registerConverter(OutputFormat.class, text -> choice(text, OutputFormat.values()));
         line.registerConverter(Readiness.class, text -> choice(text, Readiness.values()));
         line.registerConverter(Finding.Check.class, text -> choice(text, Finding.Check.values()));
         line.getHelpSectionMap().remove(UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING);
         line.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, Commands::inGroups);
-        line.setOut(surroundings.console().writer());
-        line.setParameterExceptionHandler((failure, _) -> usage(failure));
-        line.setExecutionExceptionHandler((failure, _, _) -> failed(failure));
-        return line.execute(arguments.toArray(String[]::new));
+        addExamples(line);
+        return line;
+    }
+
+    private static void addExamples(CommandLine command) {
+        command.getHelpSectionMap().put(UsageMessageSpec.SECTION_KEY_FOOTER, Examples::section);
+        command.getSubcommands().values().forEach(CommandRunner::addExamples);
     }
 
     private int usage(ParameterException thrown) {
-        // after an unknown command, picocli reads that command's options as global ones
-        List<String> unknown = thrown.getCommandLine().getUnmatchedArguments();
-        ParameterException failure =
-                unknown.isEmpty()
-                        ? thrown
-                        : new UnmatchedArgumentException(thrown.getCommandLine(), unknown);
+        // picocli reads on after an unknown word, and may then complain about another command
+        ParameterException failure = thrown;
+        for (CommandLine line = thrown.getCommandLine(); line != null; line = line.getParent()) {
+            if (!line.getUnmatchedArguments().isEmpty()) {
+                failure = new UnmatchedArgumentException(line, line.getUnmatchedArguments());
+            }
+        }
         CommandLine command = failure.getCommandLine();
         String name = command.getCommandSpec().qualifiedName();
         Console console = surroundings.console();
@@ -83,10 +94,12 @@ public final class CommandRunner {
         }
         String first = unmatched.getUnmatched().getFirst();
         CommandLine command = failure.getCommandLine();
+        String path = command.getCommandSpec().qualifiedName();
         if (first.startsWith("-")) {
             return "No such option: "
                     + first
-                    + hint(
+                    + Hints.after(
+                            path,
                             first.split("=", 2)[0],
                             command.getCommandSpec().optionsMap().keySet().stream()
                                     .filter(name -> name.startsWith("--"))
@@ -98,7 +111,7 @@ public final class CommandRunner {
                         : command.getSubcommands().keySet();
         return commands.isEmpty()
                 ? "Got unexpected extra argument (" + first + ")"
-                : "No such command '" + first + "'." + hint(first, commands);
+                : "No such command '" + first + "'." + Hints.after(path, first, commands);
     }
 
     private static <T extends Enum<T>> T choice(String text, T[] values) {
@@ -113,11 +126,7 @@ public final class CommandRunner {
                                         + "' is not one of "
                                         + String.join(", ", names)
                                         + "."
-                                        + hint(text, names)));
-    }
-
-    private static String hint(String word, Collection<String> known) {
-        return Spelling.meant(word, known).map(meant -> " Did you mean " + meant + "?").orElse("");
+                                        + Hints.spelling(text, names)));
     }
 
     private int failed(Exception failure) {

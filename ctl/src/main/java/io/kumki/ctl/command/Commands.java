@@ -79,7 +79,8 @@ public final class Commands {
                         .with("rehearse", RehearseCommand::new)
                         .with("events", EventsCommand::new)
                         .with("history", HistoryCommand::new)
-                        .with("version", VersionCommand::new),
+                        .with("version", VersionCommand::new)
+                        .with("help", HelpCommand::new),
                 new Group("Change the leader")
                         .with("switchover", SwitchoverCommand::new)
                         .with("failover", FailoverCommand::new)

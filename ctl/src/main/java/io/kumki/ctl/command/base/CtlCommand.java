@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -39,6 +40,10 @@ public abstract class CtlCommand implements Callable<Integer> {
 
     public Session session() {
         return ((Kumkictl) spec.root().userObject()).session();
+    }
+
+    protected CommandLine rootCommand() {
+        return spec.root().commandLine();
     }
 
     /** An error in the command line: exit code 2. */

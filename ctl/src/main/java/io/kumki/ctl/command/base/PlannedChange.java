@@ -28,7 +28,10 @@ public final class PlannedChange {
                     "how long to wait for long transactions, such as 0, 60 or 5min; default: 15 s")
     private @Nullable String maxWait;
 
-    @Option(names = "--give-up", description = "after that time, give up instead of ending them")
+    @Option(
+            names = "--give-up",
+            description =
+                    "if transactions are still open after --max-wait, give up instead of ending them")
     private boolean giveUp;
 
     public boolean given() {

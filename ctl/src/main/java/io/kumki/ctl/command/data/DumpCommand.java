@@ -88,8 +88,10 @@ public final class DumpCommand extends CtlCommand {
 
     @Command(
             name = "load",
-            description =
-                    "Load a dump into a database. An existing one is kept under another name.")
+            description = {
+                "Load a dump into a database. An existing one is kept under another name.",
+                "Its clients can lose commits: those after the dump are only in the kept database."
+            })
     static final class Load extends Subcommand {
         @Parameters(index = "0", paramLabel = "FILE", description = "as dump list shows it")
         private String file = "";

@@ -19,7 +19,12 @@ import picocli.CommandLine.Parameters;
 /**
  * Without an option it shows the state of the last restore, and follows one that is in progress.
  */
-@Command(name = "restore", description = "Restore the cluster to a point in time, or undo that")
+@Command(
+        name = "restore",
+        description = {
+            "Restore the cluster to a point in time, or undo that. It can lose commits.",
+            "All databases lose the commits after that time. The members keep the replaced data until --confirm. Without an option, it shows the last restore."
+        })
 public final class RestoreCommand extends CtlCommand {
 
     @Parameters(
@@ -34,7 +39,10 @@ public final class RestoreCommand extends CtlCommand {
             description = "such as '2026-12-18 10:32:40+01'; default zone: this machine's")
     private @Nullable String time;
 
-    @Option(names = "--undo", description = "return to the data from before the restore")
+    @Option(
+            names = "--undo",
+            description =
+                    "return to the data from before the restore, which lacks all later commits")
     private boolean undo;
 
     @Option(
@@ -43,7 +51,10 @@ public final class RestoreCommand extends CtlCommand {
             description = "with --undo: use this member's data; default: the former leader's")
     private @Nullable String member;
 
-    @Option(names = "--confirm", description = "delete the data that the restore or undo replaced")
+    @Option(
+            names = "--confirm",
+            description =
+                    "delete the data that the restore or undo replaced, for good. To skip a question, use --force instead")
     private boolean confirm;
 
     @Option(names = "--cancel", description = "end a restore that hasn't replaced any data yet")

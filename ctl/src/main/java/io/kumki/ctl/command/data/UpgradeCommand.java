@@ -25,7 +25,12 @@ import picocli.CommandLine.Parameters;
 /**
  * Without an option it shows the state of the last upgrade, and follows one that is in progress.
  */
-@Command(name = "upgrade", description = "Upgrade the cluster to a new major version of PostgreSQL")
+@Command(
+        name = "upgrade",
+        description = {
+            "Upgrade the cluster to a new major version of PostgreSQL.",
+            "With --undo, it can lose commits."
+        })
 public final class UpgradeCommand extends CtlCommand {
     private static final Set<ProcedureKind> KINDS =
             Set.of(
@@ -56,7 +61,9 @@ public final class UpgradeCommand extends CtlCommand {
             description = "only look for obstacles, and show the plan")
     private boolean check;
 
-    @Option(names = "--confirm", description = "keep the new version, and upgrade the reserve")
+    @Option(
+            names = "--confirm",
+            description = "keep the new version, upgrade the reserve, and delete the old data")
     private boolean confirm;
 
     @Option(

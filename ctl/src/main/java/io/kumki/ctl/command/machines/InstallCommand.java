@@ -46,12 +46,14 @@ public final class InstallCommand extends SetupCommand {
 
     @Option(
             names = "--recover",
-            description = "create the cluster from its backups, after the loss of all machines")
+            description =
+                    "create the cluster from its backups, after the loss of all machines. It can lose commits that weren't archived")
     private boolean recover;
 
     @Option(
             names = "--new-etcd",
-            description = "found a new etcd with the surviving members of a Citus cluster")
+            description =
+                    "create a new etcd with the surviving members of a Citus cluster. It can lose commits that they lack")
     private boolean newEtcd;
 
     @Option(

@@ -24,7 +24,10 @@ import picocli.CommandLine.Parameters;
 /** The commands about the roles in {@code postgresql.authentication}. */
 @Command(
         name = "passwords",
-        description = "Change the passwords of the cluster's own roles.",
+        description = {
+            "Change the passwords of the cluster's own roles.",
+            "In a cluster from init, run renew and then deploy. Elsewhere, give each member a next_password and run rotate."
+        },
         subcommands = {PasswordsCommand.Renew.class, PasswordsCommand.Rotate.class})
 public final class PasswordsCommand extends CtlCommand {
     @Override

@@ -10,7 +10,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Makes a cluster a standby cluster. */
-@Command(name = "demote-cluster", description = "Turn the cluster into a standby cluster.")
+@Command(
+        name = "demote-cluster",
+        description = {
+            "Turn the cluster into a standby cluster.",
+            "It can lose commits: a rewind discards those that the remote primary lacks."
+        })
 public final class DemoteClusterCommand extends ClusterRoleSwitch {
 
     @Option(names = "--host", paramLabel = "HOST", description = "host of the remote primary")

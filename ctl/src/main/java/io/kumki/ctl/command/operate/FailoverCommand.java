@@ -11,7 +11,12 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /** Makes a named member the leader, whether or not there is one. */
-@Command(name = "failover", description = "Make a member the leader, even without a healthy one.")
+@Command(
+        name = "failover",
+        description = {
+            "Make a member the leader, even without a healthy one. It can lose commits.",
+            "The cluster loses each commit that the candidate hasn't received. While the leader is healthy, use switchover."
+        })
 public final class FailoverCommand extends LeaderChange {
 
     @Option(

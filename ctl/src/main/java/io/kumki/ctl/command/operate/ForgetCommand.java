@@ -17,7 +17,10 @@ import picocli.CommandLine.Parameters;
 /** Removes a vanished member from the {@link Roster}. */
 @Command(
         name = "forget",
-        description = "Stop reporting a member that has left for good. It deletes no data.")
+        description = {
+            "Stop reporting a member that has left for good. It deletes no data.",
+            "In a cluster from init, begin with 'machine remove'."
+        })
 public final class ForgetCommand extends ClusterCommand {
 
     /** The leader writes the same key when members come and go. */

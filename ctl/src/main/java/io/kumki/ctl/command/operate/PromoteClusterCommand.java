@@ -11,7 +11,10 @@ import picocli.CommandLine.Command;
 /** Makes a standby cluster a cluster that takes writes. */
 @Command(
         name = "promote-cluster",
-        description = "Promote a standby cluster, so that it takes writes.")
+        description = {
+            "Promote a standby cluster, so that it takes writes. It can lose commits.",
+            "The cluster lacks each commit that it hasn't received. Stop or demote the remote primary first, or both will take writes."
+        })
 public final class PromoteClusterCommand extends ClusterRoleSwitch {
 
     @Override

@@ -31,7 +31,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Replaces the data of standbys with a new base backup. */
-@Command(name = "reinit", description = "Rebuild standbys from a new base backup.")
+@Command(
+        name = "reinit",
+        description = {
+            "Replace the data of standbys with a new base backup.",
+            "It can lose commits that only such a standby has."
+        })
 public final class ReinitCommand extends ClusterCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(ReinitCommand.class);

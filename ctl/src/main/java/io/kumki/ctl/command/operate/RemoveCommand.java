@@ -17,7 +17,12 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** Deletes all keys of a cluster; always asks. */
-@Command(name = "remove", description = "Delete a cluster's keys from etcd.")
+@Command(
+        name = "remove",
+        description = {
+            "Delete a whole cluster's keys from etcd.",
+            "They hold its settings, and say which members have all commits. So a later start can lose commits. For one member, see 'machine remove' and 'forget'."
+        })
 public final class RemoveCommand extends ClusterCommand {
 
     @Parameters(paramLabel = "CLUSTER_NAME", description = "always required")
