@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
@@ -15,6 +16,9 @@ import org.junit.jupiter.api.Test;
  */
 class MigrationIT {
 
+    /** Users of Debian 13 move from this version, 4.0. {@link MixedClusterIT} has 4.1. */
+    private static final Path PATRONI = Path.of("/var/cache/kumki/patroni-trixie/bin/patroni");
+
     private static final Duration LIMIT = TestCluster.HEALTHY;
     private static final TestCluster.Settings SYNCHRONOUS =
             new TestCluster.Settings(30, 1, 10, "synchronous_mode: true", "");
@@ -22,8 +26,8 @@ class MigrationIT {
     @Test
     void toKumkiAndBackLosesNoRowAndRestartsNoServer() throws Exception {
         assumeTrue(
-                Files.isExecutable(MixedClusterIT.PATRONI),
-                "Patroni 4 is missing: run tools/deps/fetch-patroni4");
+                Files.isExecutable(PATRONI),
+                "Patroni 4 is missing: run tools/deps/fetch-patroni4 trixie");
         try (TestCluster cluster = TestCluster.prepare(3, SYNCHRONOUS)) {
             TestNode leader = cluster.nodes.getFirst();
             startPatroni(leader);
@@ -118,6 +122,6 @@ class MigrationIT {
     }
 
     private static void startPatroni(TestNode node) {
-        node.start(List.of(MixedClusterIT.PATRONI.toString(), node.config().toString()));
+        node.start(List.of(PATRONI.toString(), node.config().toString()));
     }
 }

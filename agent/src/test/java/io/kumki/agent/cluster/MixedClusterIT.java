@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  */
 class MixedClusterIT {
 
-    static final Path PATRONI = Path.of("/var/cache/kumki/patroni-trixie/bin/patroni");
+    private static final Path PATRONI = Path.of("/var/cache/kumki/patroni-forky/bin/patroni");
     private static final int SEGMENT_BYTES = 16 << 20;
 
     /**
@@ -29,7 +29,7 @@ class MixedClusterIT {
     void leadMovesBothWaysAndWalDoesNotPileUp() throws Exception {
         assumeTrue(
                 Files.isExecutable(PATRONI),
-                "no Patroni 4 at "
+                "no Patroni 4.1 at "
                         + PATRONI
                         + ": tools/deps/fetch-patroni4 makes it, where Debian's mirror is reached");
         try (TestCluster cluster = TestCluster.prepare(3, TestCluster.Settings.USUAL)) {
