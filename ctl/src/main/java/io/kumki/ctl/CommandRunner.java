@@ -37,7 +37,6 @@ public final class CommandRunner {
     }
 
     /** 0: done; 1: {@code Error: …} or {@code Aborted!}; 2: the command line is wrong. */
-    /** 0: done; 1: {@code Error: …} or {@code Aborted!}; 2: the command line is wrong. */
     public int run(List<String> arguments) {
         return parser(surroundings, arguments)
                 .setOut(surroundings.console().writer())

@@ -90,6 +90,7 @@ class HelpTest {
         "help recover, kumkictl help restore",
         "backup restore, kumkictl help restore",
         "status, kumkictl list",
+        "backup remove, expire by themselves",
         "LIST, mean list?",
         "promote pg-2, kumkictl switchover",
         "member remove, kumkictl help machine",

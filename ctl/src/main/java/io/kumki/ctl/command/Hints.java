@@ -32,11 +32,11 @@ public final class Hints {
                             "status state show info ls members nodes cluster lag",
                             "'kumkictl list' shows the members, and 'kumkictl doctor' their problems."),
                     new Guess(
-                            "health check verdict repair fix rejoin rewind resync rebuild reset",
+                            "health check verdict repair fix rejoin rewind resync rebuild recreate reset",
                             "'kumkictl doctor' shows each problem with its remedy."),
                     new Guess("recover recovery pitr rollback revert undo", RECOVERY),
                     new Guess(
-                            "promote demote stepdown",
+                            "promote demote stepdown failback",
                             "'kumkictl switchover' changes the leader. For a whole standby cluster, use promote-cluster or demote-cluster."),
                     new Guess(
                             "start stop",
@@ -52,8 +52,16 @@ public final class Hints {
                     new Guess("sql psql connect", "Did you mean query or dsn?"),
                     new Guess("verify", "Did you mean backup verify?"),
                     new Guess("kumkictl backup", "create take start now", "Did you mean run?"),
-                    new Guess("kumkictl backup", "status info show", "Did you mean list or check?"),
+                    new Guess(
+                            "kumkictl backup",
+                            "status info show ls",
+                            "Did you mean list or check?"),
                     new Guess("kumkictl backup", "restore recover", RECOVERY),
+                    new Guess(
+                            "kumkictl backup",
+                            "remove delete expire prune",
+                            "Backups expire by themselves, as the retention says."),
+                    new Guess("kumkictl machine", "move", "Did you mean move-etcd?"),
                     new Guess("kumkictl dump", "restore", "Did you mean load?"),
                     new Guess("kumkictl citus", "list", "Did you mean status?"),
                     new Guess("kumkictl machine", "replace", "Did you mean add --replaces?"),

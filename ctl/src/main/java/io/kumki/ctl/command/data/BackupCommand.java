@@ -70,7 +70,7 @@ public final class BackupCommand extends CtlCommand {
     @Command(
             name = "run",
             description =
-                    "Take a backup now. It counts toward the retention, so it may expire an older one.")
+                    "Take a backup now. It may expire an older one, but up to five extra full backups don't count toward the retention.")
     static final class Run extends Subcommand {
         @Option(
                 names = "--type",

@@ -54,7 +54,7 @@ public final class RestoreCommand extends CtlCommand {
     @Option(
             names = "--confirm",
             description =
-                    "delete the data that the restore or undo replaced, for good. To skip a question, use --force instead")
+                    "delete the data that the restore or undo replaced, for good. Unlike --force, it doesn't answer a question")
     private boolean confirm;
 
     @Option(names = "--cancel", description = "end a restore that hasn't replaced any data yet")

@@ -26,7 +26,7 @@ import picocli.CommandLine.Parameters;
         name = "passwords",
         description = {
             "Change the passwords of the cluster's own roles.",
-            "In a cluster from init, run renew and then deploy. Elsewhere, give each member a next_password and run rotate."
+            "In a cluster from init, run renew and then the script deploy in its directory. Elsewhere, give each member a next_password and run rotate."
         },
         subcommands = {PasswordsCommand.Renew.class, PasswordsCommand.Rotate.class})
 public final class PasswordsCommand extends CtlCommand {

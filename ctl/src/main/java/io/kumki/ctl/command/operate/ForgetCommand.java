@@ -19,7 +19,7 @@ import picocli.CommandLine.Parameters;
         name = "forget",
         description = {
             "Stop reporting a member that has left for good. It deletes no data.",
-            "In a cluster from init, begin with 'machine remove'."
+            "In a cluster from init, begin with 'machine remove', or with 'machine add --replaces' if it runs etcd."
         })
 public final class ForgetCommand extends ClusterCommand {
 
