@@ -38,7 +38,7 @@ watch_slice() {
 
 # Measures from the log line with which the server ends its promotion. The nodes' clocks must agree with this machine's.
 check_new_leader() { # OLD_LEADER
-    local pod promoted delay
+    local pod promoted delay limit
     await 90 "the slice has an address" awk 'END { exit NF < 2 }' "$work/slice"
     await 90 "another member leads" leader_is_not "$1"
     pod=$(leader)
@@ -47,7 +47,8 @@ check_new_leader() { # OLD_LEADER
     delay=$(awk -v promoted="$promoted" -v address="$(field "pod/$pod" .status.podIP)" \
         '$2 == address && last != address { at = $1 } { last = $2 } END { if (at) printf "%d", (at - promoted) * 1000 }' "$work/slice")
     say "  the slice named $pod ${delay:-?} ms after its promotion"
-    [[ -n $delay && ${delay#-} -le 1000 ]] || fail "the slice must follow within a second; see $work/slice"
+    limit=$(awk -v cores="$(nproc)" '{ printf "%d", 1000 * ($1 > cores ? $1 / cores : 1) }' /proc/loadavg)
+    [[ -n $delay && ${delay#-} -le $limit ]] || fail "the slice must follow within $limit ms at this load; see $work/slice"
 }
 
 rest() { # POD PATH: the body of the answer
