@@ -85,7 +85,7 @@ public final class Hints {
             }
         }
         return Spelling.meant(word.toLowerCase(Locale.ROOT), advice.keySet())
-                .filter(meant -> !DELETING.contains(meant))
+                .filter(meant -> !(DELETING.contains(meant) && known.contains(meant)))
                 .map(meant -> " " + advice.get(meant))
                 .orElse("");
     }
