@@ -34,7 +34,11 @@ class CloneIT {
             TestNode node = cluster.addNode("n2");
             Path pid = cluster.home().resolve("pid");
             String hanging =
-                    script(cluster, "hang", "echo $$ > " + pid + "; sleep 600; echo never");
+                    script(
+                            cluster,
+                            "hang",
+                            "echo $$ > %1$s.new; mv %1$s.new %1$s; sleep 600; echo never"
+                                    .formatted(pid));
             node.writeConfig(
                     cluster.yaml(node)
                             .replace(

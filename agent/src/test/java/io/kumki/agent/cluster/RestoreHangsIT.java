@@ -25,8 +25,8 @@ class RestoreHangsIT {
             node.writeConfig(
                     usual.replace(
                             "  pgpass:",
-                            "  recovery_conf: {restore_command: 'echo $$ > "
-                                    + pid
+                            "  recovery_conf: {restore_command: '"
+                                    + "echo $$ > %1$s.new; mv %1$s.new %1$s".formatted(pid)
                                     + "; exec sleep 600'}\n  pgpass:"));
             node.start();
             // the agent asks the archive for a later timeline first, for 10 s at most
