@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import picocli.CommandLine;
 
 /** Runs commands in this process, with a fake clock and typed answers. */
 public final class CommandLineUnderTest {
@@ -80,20 +81,23 @@ public final class CommandLineUnderTest {
                         stream(err),
                         false);
         typed = "";
-        int code =
-                new CommandRunner(
-                                new Surroundings(
-                                        console,
-                                        environment,
-                                        Clock.fixed(NOW, ZoneOffset.UTC),
-                                        this::pause,
-                                        new Random(1),
-                                        stores,
-                                        nodeFile))
-                        .run(List.of(arguments));
+        int code = new CommandRunner(surroundings(console)).run(List.of(arguments));
         Thread.interrupted(); // a fake Ctrl-C ends with its command
         return new Result(
                 code, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
+    }
+
+    /** Reads a command line without running it. */
+    CommandLine parser(List<String> arguments) {
+        BufferedReader nothing = new BufferedReader(new StringReader(""));
+        Console console = new Console(nothing, System.out, System.err, false);
+        return CommandRunner.parser(surroundings(console), arguments);
+    }
+
+    private Surroundings surroundings(Console console) {
+        Clock clock = Clock.fixed(NOW, ZoneOffset.UTC);
+        return new Surroundings(
+                console, environment, clock, this::pause, new Random(1), stores, nodeFile);
     }
 
     private void pause(Duration time) throws InterruptedException {

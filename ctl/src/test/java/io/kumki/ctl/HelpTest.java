@@ -18,12 +18,16 @@ class HelpTest {
 
     private static final Pattern WORD = Pattern.compile("(?<=')[^']+(?=')|[^' ]+");
 
+    private static CommandLineUnderTest kumkictl() {
+        return new CommandLineUnderTest(new FakeStore().asBatman());
+    }
+
     private static Result run(String line) {
-        return new CommandLineUnderTest(null).run(line.split(" ", -1));
+        return kumkictl().run(line.split(" ", -1));
     }
 
     static Stream<String> commands() {
-        return below(CommandRunner.parser(null, List.of()));
+        return below(kumkictl().parser(List.of()));
     }
 
     private static Stream<String> below(CommandLine parent) {
@@ -49,7 +53,8 @@ class HelpTest {
             List<String> words =
                     WORD.matcher(example).results().skip(1).map(MatchResult::group).toList();
             assertThat(
-                            CommandRunner.parser(null, words)
+                            kumkictl()
+                                    .parser(words)
                                     .parseArgs(words.toArray(String[]::new))
                                     .asCommandLineList()
                                     .getLast()
