@@ -69,6 +69,9 @@ struct order {
     long long sequence;
 };
 
+/* From log-copy.c. */
+int copy_log(const char *path, char **command);
+
 /* From pooler-timer.c. */
 int pooler_timer(const char *directory, pid_t pooler, long long start);
 
@@ -372,6 +375,7 @@ static int usable(const char *what, int result) {
 
 int main(int argc, char **argv) {
     if (argc == 5 && strcmp(argv[1], "--pooler") == 0) return pooler_timer(argv[2], atoi(argv[3]), atoll(argv[4]));
+    if (argc >= 4 && strcmp(argv[1], "--copy-log") == 0) return copy_log(argv[2], argv + 3);
     if (argc != 3) {
         dprintf(STDERR_FILENO, "usage: kumki-lease-guard DIRECTORY DATA_DIRECTORY\n");
         return 1;

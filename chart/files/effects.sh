@@ -99,11 +99,11 @@ findings() { # POD
 }
 
 # Only findings that say that a value doesn't work. Others, such as a full disk, must not undo an upgrade that may be their repair.
-# A rule that PgBouncer lacks, such as one for LDAP, still works on PostgreSQL's own port.
+# A rule that PgBouncer lacks, such as one for LDAP, still works on PostgreSQL's own port. A misfit is an application's fault.
 verdict_agrees() {
     local found
     found=$(findings "${pods[0]}") || return
-    ! grep -E '^(critical (members|archiver)|(critical|warning) (settings|restarts|pooler)):' <<<"$found" | grep -v ' \[pooler-hba-rules\]$'
+    ! grep -E '^(critical (members|archiver)|(critical|warning) (settings|restarts|pooler)):' <<<"$found" | grep -Ev ' \[pooler-(hba-rules|misfit)\]$'
 }
 
 check_effects() {

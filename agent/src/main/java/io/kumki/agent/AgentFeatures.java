@@ -261,6 +261,11 @@ final class AgentFeatures {
             }
 
             @Override
+            public List<String> logWrapper() {
+                return pooler.logWrapper();
+            }
+
+            @Override
             public void beforePlannedStop(Duration limit) throws InterruptedException {
                 transactions.recordAfter(() -> roles.beforePlannedStop(limit), limit);
             }

@@ -27,6 +27,7 @@ final class Checks {
         findings.addAll(ServerChecks.of(evidence.view(), evidence.servers()));
         findings.addAll(BackupChecks.of(evidence));
         findings.addAll(evidence.proofs().findings());
+        findings.addAll(MisfitCheck.of(evidence.reports()));
         findings.addAll(SectionChecks.of(evidence.facts()));
         findings.addAll(ofMembersThemselves(evidence));
         FastFailoverCheck.of(evidence.view()).ifPresent(findings::add);

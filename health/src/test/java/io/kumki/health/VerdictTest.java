@@ -87,6 +87,17 @@ class VerdictTest {
     }
 
     @Test
+    void aMisfitInTheLeadersLogCountsOnlyIfAnyPoolerWasUsed() {
+        scene.status(1, "'pooler': {'used': false, 'misfits': ['a client has lost a cursor']}");
+        assertThat(scene.verdict().findings()).isEmpty();
+
+        scene.status(2, "'pooler': {'used': true}");
+
+        assertThat(JsonText.write(VerdictJson.write(scene.verdict(), Optional.empty())))
+                .contains("a client has lost a cursor", "pooler-misfit");
+    }
+
+    @Test
     void onlyThePoolersProblemWithItsRulesHasTheCodeThatTheChartMatches() {
         scene.status(2, "'pooler': {'problems': ['rules', 'port'], 'hba_problem': 'rules'}");
 

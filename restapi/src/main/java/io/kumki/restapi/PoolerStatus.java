@@ -20,11 +20,24 @@ public record PoolerStatus(
         SortedMap<String, Port> ports,
         List<String> problems,
         Optional<String> hbaProblem,
-        Optional<Boolean> namedStatements) {
+        Optional<Boolean> namedStatements,
+        Applications applications) {
 
     public PoolerStatus {
         ports = Collections.unmodifiableSortedMap(new TreeMap<>(ports));
         problems = List.copyOf(problems);
+    }
+
+    /**
+     * What applications did in the last hours.
+     *
+     * @param used whether one had connections in this member's pooler, with transaction pooling
+     * @param misfits what this member's server logged about sessions that have lost their state
+     */
+    public record Applications(boolean used, List<String> misfits) {
+        public Applications {
+            misfits = List.copyOf(misfits);
+        }
     }
 
     public enum State {
@@ -66,6 +79,10 @@ public record PoolerStatus(
             document.put("problems", problems);
         }
         hbaProblem.ifPresent(problem -> document.put("hba_problem", problem));
+        document.put("used", applications.used());
+        if (!applications.misfits().isEmpty()) {
+            document.put("misfits", applications.misfits());
+        }
         return document;
     }
 }

@@ -1979,6 +1979,8 @@ components:
         standby: {$ref: '#/components/schemas/PoolerPort'}
         named_statements: {type: boolean, description: whether named prepared statements outlast a transaction}
         problems: {type: array, items: {type: string}}
+        used: {type: boolean, description: whether an application used this pooler's transaction pooling in the last 12 hours}
+        misfits: {type: array, items: {type: string}, description: what this member's server logged in the last 12 hours about sessions that lost their state}
         hba_problem: {type: string, description: the one of the problems that is about pg_hba rules which PgBouncer can't check}
     PoolerPort:
       type: object

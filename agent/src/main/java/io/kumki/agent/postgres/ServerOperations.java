@@ -108,7 +108,7 @@ final class ServerOperations {
     ServerOperations(
             PostgresConfig config, ServerHooks hooks, Optional<BackupRepository> repository) {
         installation = new ServerSetup(config);
-        process = new ServerProcess(installation);
+        process = new ServerProcess(installation, hooks);
         files = new ConfigFiles(installation);
         heartbeat = new Heartbeat(installation, "heartbeat", STATEMENT_LIMIT);
         work = new Heartbeat(installation, "configuration", STATEMENT_LIMIT);

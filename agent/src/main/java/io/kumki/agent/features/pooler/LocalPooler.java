@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -225,7 +226,7 @@ final class LocalPooler {
                         .isPresent());
     }
 
-    PoolerStatus status() {
+    PoolerStatus status(PoolerStatus.Applications applications) {
         SortedMap<String, PoolerStatus.Port> ports = new TreeMap<>();
         primaryPort.status().ifPresent(port -> ports.put("primary", port));
         standbyPort.status().ifPresent(port -> ports.put("standby", port));
@@ -241,7 +242,15 @@ final class LocalPooler {
                                         .filter(PoolerSettings::sharesSessions)
                                         .filter(settings ->
                                                 !SessionReset.keepsStatements(program, settings))
-                                        .isEmpty()));
+                                        .isEmpty()),
+                applications);
+    }
+
+    /** Whether an application had a connection at the last look. */
+    boolean isUsed() {
+        return Stream.of(primaryPort, standbyPort)
+                .flatMap(port -> port.status().stream())
+                .anyMatch(port -> port.counts().pools() > 0);
     }
 
     /**

@@ -58,8 +58,6 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     private static final Duration ENDING_STEP = Duration.ofMillis(50);
 
     /**
-     * The suppliers are called on the loop's context.
-     *
      * @param runtimeBase see {@link RuntimeDirectory}
      */
     public record Parts(
@@ -75,6 +73,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     private final Parts parts;
     private final LoopClock clock;
     private final Serving serving;
+    private final MisfitWatch misfits;
     private final Promise<Void> firstTurn = Promise.promise();
     private final Problems problems = new Problems();
     private Optional<LocalPooler> local = Optional.empty();
@@ -87,6 +86,27 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
         this.parts = parts;
         this.clock = parts.clock();
         this.serving = new Serving(clock);
+        this.misfits = new MisfitWatch(parts.runtimeBase(), clock::nanos);
+    }
+
+    /** See {@link MisfitWatch#logWrapper}. On any thread. */
+    public List<String> logWrapper() {
+        return parts.timerProgram()
+                .filter(_ -> sharesSessions())
+                .map(program ->
+                        misfits.logWrapper(program, parts.postgres().get().files().dataDir()))
+                .orElse(List.of());
+    }
+
+    private boolean sharesSessions() {
+        return parts.node().get().pooler().filter(PoolerSettings::sharesSessions).isPresent();
+    }
+
+    private void watchApplications() {
+        if (sharesSessions()) {
+            local.filter(LocalPooler::isUsed).ifPresent(_ -> misfits.poolerIsUsed());
+            misfits.checkSoon(parts.postgres().get().files().dataDir());
+        }
     }
 
     @Override
@@ -115,6 +135,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
         Optional<Path> logDirectory =
                 PoolerLog.directory(parts.node().get(), parts.postgres().get().files().dataDir());
         logs.forEach(log -> log.saveSoon(logDirectory));
+        watchApplications();
         firstTurn.tryComplete();
         if (failing && (served || !holdsForFailure && Stalls.endLeadershipSoon(s))) {
             holdAll();
@@ -304,14 +325,16 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     private void takeSnapshot() {
         // a later reader gets its result
         local.ifPresent(pooler -> pooler.logins().refresh());
+        watchApplications();
         PoolerStatus status =
-                local.map(LocalPooler::status)
+                local.map(pooler -> pooler.status(misfits.status()))
                         .orElseGet(() ->
                                 new PoolerStatus(
                                         new TreeMap<>(),
                                         problems.all(),
                                         Optional.empty(),
-                                        Optional.empty()));
+                                        Optional.empty(),
+                                        misfits.status()));
         snapshot = Optional.of(new Snapshot(status, clock.nanos()));
     }
 

@@ -114,7 +114,6 @@ final class SharedFiles {
     private final Map<String, String> written = new HashMap<>();
     private final PoolerParameters server = new PoolerParameters();
     private final RulesInForce rules;
-    private final LockWatch locks;
     private final PoolerVersions versions;
     private Optional<Inputs> last = Optional.empty();
     private Deadline nextQuery = Deadline.in(Duration.ZERO);
@@ -134,7 +133,6 @@ final class SharedFiles {
     SharedFiles(Path directory, Problems problems, Optional<String> lastResortSecret) {
         this.directory = directory;
         this.problems = problems;
-        this.locks = new LockWatch(problems);
         this.rules = new RulesInForce(directory.resolve("pg_hba.loaded"));
         this.versions = new PoolerVersions(directory);
         this.lastResortSecret = lastResortSecret;
@@ -232,9 +230,6 @@ final class SharedFiles {
     }
 
     private void checkPrimary(Inputs in, Usage usage, LoginRole login) {
-        if (in.settings().resetsSessions()) {
-            locks.checkSoon(in.postgres().files().dataDir());
-        }
         problems.attempt(
                 "connections",
                 () -> {

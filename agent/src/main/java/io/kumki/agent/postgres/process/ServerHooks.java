@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.process;
 
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 
 /**
  * Steps that an extension adds to the server's life. They run on the operation's thread and may
@@ -16,6 +17,14 @@ public interface ServerHooks {
      * bootstrap.
      */
     default void created() throws SQLException {}
+
+    /**
+     * The words before {@code postgres} for a server without a log file. That program must replace
+     * itself with the server.
+     */
+    default List<String> logWrapper() {
+        return List.of();
+    }
 
     /**
      * Between the checkpoint and the signal of a planned stop or restart. Returns within {@code

@@ -51,12 +51,14 @@ public final class ServerProcess {
     }
 
     private final ServerSetup installation;
+    private final ServerHooks hooks;
     private final AtomicReference<Optional<ProcessIdentity>> known =
             new AtomicReference<>(Optional.empty());
 
     private volatile Optional<ProcessIdentity> lastSeen = Optional.empty();
 
-    public ServerProcess(ServerSetup installation) {
+    public ServerProcess(ServerSetup installation, ServerHooks hooks) {
+        this.hooks = hooks;
         this.installation = installation;
     }
 
@@ -112,6 +114,9 @@ public final class ServerProcess {
         List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", outer, "sh", script));
         command.add(log.toString());
         command.add(VolumeLock.serverFile(installation.dataDir()).toString());
+        if (!ownLogging) {
+            command.addAll(hooks.logWrapper());
+        }
         command.add(installation.programs().path("postgres"));
         command.addAll(arguments);
         ProgramCall call = ProgramCall.of(command);

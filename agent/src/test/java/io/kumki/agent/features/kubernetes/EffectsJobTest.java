@@ -108,10 +108,12 @@ class EffectsJobTest {
             textBlock =
                     """
                      0 | 'code': 'pooler-hba-rules', 'problem': 'a'
+                     0 | 'code': 'pooler-misfit', 'problem': 'a'
                     10 | 'problem': 'a'
                      0 | 'problem': 'the pooler of shop-0: PgBouncer can`t check some pg_hba rules'
                     """)
-    void onlyThePoolersProblemWithItsRulesPasses(int code, String fields) throws Exception {
+    void onlyThePoolersProblemsWithRulesOrApplicationsPass(int code, String fields)
+            throws Exception {
         members.on(
                 ".* GET /verdict",
                 Answer.json(

@@ -45,7 +45,8 @@ class ProblemsTest {
                         new TreeMap<>(),
                         problems.all(),
                         problems.about(SharedFiles.HBA_PROBLEM),
-                        Optional.empty())
+                        Optional.empty(),
+                        new PoolerStatus.Applications(false, List.of()))
                 .toDocument();
     }
 }

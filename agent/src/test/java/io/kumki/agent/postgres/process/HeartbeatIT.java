@@ -22,7 +22,8 @@ class HeartbeatIT {
     void onlyALockExcusesALoginBeyondItsLimit(@TempDir Path directory) throws Exception {
         try (ServerFixture pg = new ServerFixture(directory, "pg").bootstrapped()) {
             ServerSetup installation = new ServerSetup(pg.config);
-            ProcessIdentity server = new ServerProcess(installation).postmaster().orElseThrow();
+            ProcessIdentity server =
+                    new ServerProcess(installation, ServerHooks.NONE).postmaster().orElseThrow();
             Heartbeat heartbeat =
                     new Heartbeat(installation, "test", ServerFixture.LIMIT, LOGIN_LIMIT);
 

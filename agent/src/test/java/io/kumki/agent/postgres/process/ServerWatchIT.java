@@ -27,7 +27,9 @@ class ServerWatchIT {
                 };
         try (ServerFixture pg = new ServerFixture(directory, "pg-1").bootstrapped();
                 ServerWatch watch =
-                        new ServerWatch(new ServerProcess(new ServerSetup(pg.config)), refused)) {
+                        new ServerWatch(
+                                new ServerProcess(new ServerSetup(pg.config), ServerHooks.NONE),
+                                refused)) {
             watch.listen(told::release);
             assertThat(asked.tryAcquire(LIMIT.toSeconds(), SECONDS)).isTrue();
             assertThat(told.tryAcquire(1, SECONDS)).as("while the server runs").isFalse();
