@@ -291,7 +291,7 @@ public final class Agent {
                         .onComplete(_ -> end(0));
                 return;
             }
-            rest.close();
+            parts.features.nextDrain().ifPresentOrElse(rest::closeAfter, rest::close);
             parts.loop.requestShutdown();
         });
     }

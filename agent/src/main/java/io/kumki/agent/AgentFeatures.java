@@ -28,6 +28,8 @@ import io.kumki.agent.features.kubernetes.EtcdZones;
 import io.kumki.agent.features.passwords.PasswordRotator;
 import io.kumki.agent.features.passwords.PasswordWatch;
 import io.kumki.agent.features.pooler.Pooler;
+import io.kumki.agent.features.roles.BalancerDrain;
+import io.kumki.agent.features.roles.ClientHold;
 import io.kumki.agent.features.roles.OpenTransactions;
 import io.kumki.agent.features.roles.RoleAnnouncer;
 import io.kumki.agent.features.roles.RoleListener;
@@ -75,6 +77,7 @@ final class AgentFeatures {
     private final Optional<CitusNode> citus;
     private final Pooler pooler;
     private final Optional<EndpointSlices> slices;
+    private final BalancerDrain balancers;
     private final RoleAnnouncer roles;
     private final OpenTransactions transactions;
     private final Verifications verifications;
@@ -107,11 +110,13 @@ final class AgentFeatures {
                                 StartChecks.runtimeBase(),
                                 AgentParts.guardProgram()));
         slices = endpointSlices();
+        balancers = new BalancerDrain(clock);
         roles =
                 new RoleAnnouncer(
                         Stream.of(citus, Optional.of(pooler), slices)
                                 .<RoleListener>flatMap(Optional::stream)
                                 .toList(),
+                        balancers,
                         clock);
         transactions = new OpenTransactions(postgres, clock::nanos);
         verifications = new Verifications(this::backupSettings, postgres, clock);
@@ -132,6 +137,7 @@ final class AgentFeatures {
      */
     private List<Optional<? extends Companion>> inOrder() {
         return List.of(
+                always(balancers),
                 always(pooler),
                 core.node()
                         .citus()
@@ -148,7 +154,7 @@ final class AgentFeatures {
                 always(procedures.rollingRestarter()),
                 always(new PasswordWatch(postgres, core.configuration::usePasswords, clock)),
                 always(new PasswordRotator(core::node, postgres, core.store, clock, core::wake)),
-                always(procedures.upgrader(pooler)),
+                always(procedures.upgrader(ClientHold.both(balancers, pooler))),
                 always(procedures.restores().restorer()),
                 procedures.restores().pointSchedule(),
                 always(verifications::afterTurn),
@@ -168,6 +174,7 @@ final class AgentFeatures {
 
     void joinLoop() {
         inOrder().forEach(feature -> feature.ifPresent(core.loop::accompany));
+        core.loop.tellAtOnce(balancers);
         core.loop.tellAtOnce(pooler);
         slices.ifPresent(core.loop::tellAtOnce);
     }
@@ -175,6 +182,11 @@ final class AgentFeatures {
     /** The same rules, with a record in etcd of why the leader changed. */
     Function<Situation, Decision> watching(Function<Situation, Decision> rules) {
         return new LeaderChangeRecorder(core.store).watching(rules);
+    }
+
+    /** See {@link BalancerDrain#next}. */
+    Optional<Future<Void>> nextDrain() {
+        return balancers.next();
     }
 
     MemberRepository repository() {
@@ -191,6 +203,7 @@ final class AgentFeatures {
                         backups::status,
                         slices,
                         Optional.of(pooler))
+                .with(balancers)
                 .with(dumps)
                 .with(certificates)
                 .withHealth(view -> health(view, new PendingSteps(configFile)));

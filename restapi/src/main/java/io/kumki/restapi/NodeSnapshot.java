@@ -115,9 +115,19 @@ public record NodeSnapshot(
     /**
      * @param validUntilNanos the monotonic instant at which this node's leadership ends, whatever
      *     else the snapshot says; empty if it isn't the leader
+     * @param handsOverUntilNanos replaces it while the leader stops its server as planned
      */
-    public record Leadership(OptionalLong validUntilNanos) {
+    public record Leadership(OptionalLong validUntilNanos, OptionalLong handsOverUntilNanos) {
         public static final Leadership NONE = new Leadership(OptionalLong.empty());
+
+        public Leadership(OptionalLong validUntilNanos) {
+            this(validUntilNanos, OptionalLong.empty());
+        }
+
+        public boolean handsOver(long nowNanos) {
+            return handsOverUntilNanos.isPresent()
+                    && nowNanos - handsOverUntilNanos.getAsLong() < 0;
+        }
 
         public boolean held(long nowNanos) {
             return validUntilNanos.isPresent() && nowNanos - validUntilNanos.getAsLong() < 0;

@@ -47,6 +47,10 @@ public interface NodeView {
         return Optional.empty();
     }
 
+    default Balancers balancers() {
+        return (_, primary) -> primary;
+    }
+
     /** Empty while backups are off. See {@link BackupStatus#onDuty}. */
     default Optional<BackupStatus> backup() {
         return Optional.empty();

@@ -48,22 +48,37 @@ paths:
     get:
       tags: [health]
       summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
+      parameters:
+        - $ref: '#/components/parameters/Drain'
+        - $ref: '#/components/parameters/Balancer'
+        - $ref: '#/components/parameters/Drained'
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
+        '404': {$ref: '#/components/responses/Draining'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
       tags: [health]
       summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
+      parameters:
+        - $ref: '#/components/parameters/Drain'
+        - $ref: '#/components/parameters/Balancer'
+        - $ref: '#/components/parameters/Drained'
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
+        '404': {$ref: '#/components/responses/Bare404'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
       tags: [health]
       summary: 200 on the leader until its lease ends, unless its server is a standby or can't commit
+      parameters:
+        - $ref: '#/components/parameters/Drain'
+        - $ref: '#/components/parameters/Balancer'
+        - $ref: '#/components/parameters/Drained'
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
+        '404': {$ref: '#/components/responses/Bare404'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
   /master:
@@ -1627,6 +1642,14 @@ components:
       schema: {type: string}
     Within: {name: within, in: query, description: how far back to list ended transactions, schema: {type: string, default: 1h}}
     Offset: {name: offset, in: query, schema: {type: integer, minimum: 0, default: 0}}
+    Drain:
+      name: drain
+      in: query
+      description: Kumki only. Asks for 404 while new connections should wait. A planned stop waits this long for the balancer's sessions, 10s at most
+      schema: {type: string, pattern: '^[0-9]{1,6}(ms|s)$'}
+      example: 2s
+    Balancer: {name: balancer, in: query, description: 'Kumki only. With drain, a name that no other balancer has', schema: {type: string}}
+    Drained: {name: drained, in: query, description: 'Kumki only. The named balancer has no session on this server, and opens none', schema: {type: boolean}}
     MinLsn:
       name: min_lsn
       in: query
@@ -1690,6 +1713,13 @@ components:
       description: "yes; no body, no headers"
     Bare400:
       description: "min_lsn or timeout cannot be used; no body, no headers"
+    Draining:
+      description: "only with drain: the open sessions may continue, and new connections should wait"
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Status'}
+    Bare404:
+      description: "only with drain: new connections should wait; no body, no headers"
     Bare503:
       description: "no; no body, no headers"
     BadPosition:

@@ -9,6 +9,7 @@ import io.kumki.agent.time.LoopClock;
 import io.kumki.common.tls.CertificateReport;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.restapi.BackupStatus;
+import io.kumki.restapi.Balancers;
 import io.kumki.restapi.CitusStatus;
 import io.kumki.restapi.DecisionEntry;
 import io.kumki.restapi.DumpControl;
@@ -36,6 +37,7 @@ public final class AgentView implements NodeView {
     private final Optional<PoolerControl> pooler;
     private final Optional<EndpointSlices> slices;
     private final Supplier<Optional<BackupStatus>> backup;
+    private Balancers balancers = NodeView.super.balancers();
     private Optional<DumpControl> dumps = Optional.empty();
     private Supplier<CertificateReport> certificates = () -> CertificateReport.NONE;
     private Optional<HealthControl> health = Optional.empty();
@@ -73,6 +75,16 @@ public final class AgentView implements NodeView {
     @Override
     public CertificateReport certificates() {
         return certificates.get();
+    }
+
+    public AgentView with(Balancers known) {
+        balancers = known;
+        return this;
+    }
+
+    @Override
+    public Balancers balancers() {
+        return balancers;
     }
 
     public AgentView with(DumpControl control) {

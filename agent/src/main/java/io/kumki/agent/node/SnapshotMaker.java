@@ -65,7 +65,7 @@ final class SnapshotMaker {
                 s.me().value(),
                 s.self().site(),
                 server(s),
-                new NodeSnapshot.Leadership(Published.leadsUntil(s)),
+                new NodeSnapshot.Leadership(Published.leadsUntil(s), Published.handsOverUntil(s)),
                 s.etcdSilent()
                         ? Optional.empty()
                         : lastGood.map(good ->

@@ -3,14 +3,12 @@ package io.kumki.agent.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.time.LagMeter;
-import io.kumki.agent.time.LoopClock;
+import io.kumki.agent.time.StoppedClock;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.MemberName;
 import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.vertx.core.Promise;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -111,31 +109,5 @@ class LoopMeterTest {
 
     private void after(long millis) {
         clock.nanos += millis * 1_000_000;
-    }
-
-    private static final class StoppedClock implements LoopClock {
-        private long nanos = 5;
-        private Runnable due = () -> {};
-
-        @Override
-        public long nanos() {
-            return nanos;
-        }
-
-        @Override
-        public Instant wall() {
-            return Instant.EPOCH;
-        }
-
-        @Override
-        public LoopClock.Timer schedule(Duration delay, Runnable task) {
-            due = task;
-            return () -> {};
-        }
-
-        @Override
-        public void execute(Runnable task) {
-            task.run();
-        }
     }
 }

@@ -44,6 +44,20 @@ public final class Published {
                 : OptionalLong.empty();
     }
 
+    /**
+     * The end of the lease while the leader stops its server as planned. The checkpoint before that
+     * stop may take minutes, and the server takes writes meanwhile.
+     */
+    public static OptionalLong handsOverUntil(Situation s) {
+        boolean stepsDown =
+                s.ongoing()
+                        .filter(ongoing -> ongoing.operation() instanceof Operation.StepDown)
+                        .isPresent();
+        return stepsDown && s.leads() && !s.machines().cutOff()
+                ? s.lease().endNanos()
+                : OptionalLong.empty();
+    }
+
     public static ServerState state(Situation s) {
         if (s.procedures().stream().anyMatch(Procedure::hidesServer)) {
             return ServerState.STOPPED;

@@ -38,6 +38,19 @@ class PublishedTest {
     }
 
     @Test
+    void onlyAPlannedStopWithTheLeaderKeyHandsOver() {
+        Operation planned = new Operation.StepDown(Optional.empty());
+        Situation stops = leader().doing(planned).get();
+        assertThat(Published.handsOverUntil(stops)).isEqualTo(stops.lease().endNanos()).isPresent();
+        assertThat(Published.handsOverUntil(leader().held("n2").doing(planned).get())).isEmpty();
+        assertThat(
+                        Published.handsOverUntil(
+                                leader().doing(new Operation.StopInTime(Duration.ofSeconds(3)))
+                                        .get()))
+                .isEmpty();
+    }
+
+    @Test
     void aLeaderThatStoppedInTimeLeadsNoMoreThoughItsLeaseGoesOn() {
         Duration left = Duration.ofSeconds(3);
         assertThat(Published.leadsUntil(leader().leaseLeft(left).silent().get()))

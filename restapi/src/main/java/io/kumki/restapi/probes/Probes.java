@@ -243,8 +243,17 @@ public record Probes(
     }
 
     private boolean primary() {
+        return leadsAsPrimary() && mayCommit();
+    }
+
+    /** Like {@code /primary}, but also while the leader prepares a planned stop. */
+    boolean primaryUntilItsStop() {
+        return (leadsAsPrimary() || node.leadership().handsOver(nowNanos)) && mayCommit();
+    }
+
+    private boolean mayCommit() {
         boolean awaitsPromotion = role(ServerRole.REPLICA) || role(ServerRole.STANDBY_LEADER);
-        return leadsAsPrimary() && !awaitsPromotion && node.condition().stall().isEmpty();
+        return !awaitsPromotion && node.condition().stall().isEmpty();
     }
 
     /** A primary that can't commit may still serve reads. */

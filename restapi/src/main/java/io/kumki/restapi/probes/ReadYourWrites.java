@@ -6,8 +6,6 @@ import io.kumki.restapi.http.Query;
 import io.kumki.restapi.http.Refusal;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /**
  * The parameters {@code ?min_lsn=0/5A3F1C8&timeout=200ms} of a health check.
@@ -21,11 +19,6 @@ public record ReadYourWrites(Lsn position, Duration limit) {
      * Far above the usual lag. Instead of waiting longer, a client should read from the primary.
      */
     static final Duration USUAL = Duration.ofSeconds(1);
-
-    /** Equal to the idle timeout of connections. */
-    static final Duration LONGEST = Duration.ofSeconds(10);
-
-    private static final Pattern LIMIT = Pattern.compile("(\\d{1,6})(ms|s)");
 
     /**
      * Whether a query may have {@code min_lsn}. This runs for every probe, so it doesn't parse the
@@ -53,7 +46,10 @@ public record ReadYourWrites(Lsn position, Duration limit) {
         return Optional.of(
                 new ReadYourWrites(
                         position(position.get()),
-                        parameters.get("timeout").map(ReadYourWrites::limit).orElse(USUAL)));
+                        parameters
+                                .get("timeout")
+                                .map(text -> WaitParameter.parse("timeout", text))
+                                .orElse(USUAL)));
     }
 
     private static Lsn position(String text) {
@@ -72,27 +68,5 @@ public record ReadYourWrites(Lsn position, Duration limit) {
                         + "\" isn't a WAL position: it must be two hexadecimal numbers"
                         + " separated by a slash, such as 16/B374D848 from"
                         + " pg_current_wal_flush_lsn()");
-    }
-
-    private static Duration limit(String text) {
-        Matcher matcher = LIMIT.matcher(text);
-        if (matcher.matches()) {
-            long number = Long.parseLong(matcher.group(1));
-            Duration limit =
-                    matcher.group(2).equals("s")
-                            ? Duration.ofSeconds(number)
-                            : Duration.ofMillis(number);
-            if (limit.compareTo(LONGEST) <= 0) {
-                return limit;
-            }
-        }
-        throw Refusal.text(
-                400,
-                "timeout=\""
-                        + Answer.shown(text)
-                        + "\" can't be used: it must be a whole number with the unit ms or s, from"
-                        + " 0ms to "
-                        + LONGEST.toSeconds()
-                        + "s, such as 200ms");
     }
 }

@@ -10,6 +10,7 @@ import io.kumki.restapi.documents.CitusDocument;
 import io.kumki.restapi.documents.StatusBody;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Query;
+import io.kumki.restapi.probes.DrainCheck;
 import io.kumki.restapi.probes.Probes;
 import io.kumki.restapi.probes.ReadYourWrites;
 import io.vertx.core.Future;
@@ -59,8 +60,11 @@ public final class HealthHandler {
         if (probes.citus().isPresent() && pathOf(request).equals("/citus")) {
             return citus(request, probes.citus().get(), probes.node());
         }
-        boolean healthy = probes.healthy(pathOf(request), parsed(queryOf(request)));
-        return answer(request, probes, healthy ? 200 : 503);
+        Query query = parsed(queryOf(request));
+        if (DrainCheck.asked(pathOf(request), query)) {
+            return answer(request, probes, DrainCheck.status(probes, query, view.balancers()));
+        }
+        return answer(request, probes, probes.healthy(pathOf(request), query) ? 200 : 503);
     }
 
     /** Load balancers repeat the same query, so the last one is kept. */

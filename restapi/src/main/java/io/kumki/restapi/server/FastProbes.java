@@ -73,7 +73,7 @@ final class FastProbes extends ChannelInboundHandlerAdapter {
     /** Null if the HTTP layer must handle the request. */
     private @Nullable Future<Answer> answer(ByteBuf bytes, long nowNanos) {
         LongFunction<Future<Answer>> answers = recognized(bytes);
-        if (answers == null || routes.logsRequests()) {
+        if (answers == null || routes.seesEveryRequest()) {
             return null;
         }
         try {

@@ -246,6 +246,10 @@ final class Listener {
                 .mapEmpty();
     }
 
+    void answerOnlyBalancers() {
+        routes.answerOnlyBalancers();
+    }
+
     /**
      * Closes the socket and all connections. Completes successfully even if the listener's thread
      * hangs.

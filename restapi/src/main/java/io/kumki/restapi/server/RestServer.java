@@ -222,12 +222,27 @@ public final class RestServer {
     }
 
     /** Closes the listener and all connections, after the change that is under way. */
-    public synchronized Future<Void> close() {
+    public Future<Void> close() {
+        return last(() -> listener.close());
+    }
+
+    /**
+     * Until {@code end} completes, it answers the checks that can drain a balancer. It disconnects
+     * all other clients. Then it closes.
+     */
+    public Future<Void> closeAfter(Future<Void> end) {
+        return last(() -> {
+            listener.answerOnlyBalancers();
+            return end.transform(_ -> listener.close());
+        });
+    }
+
+    private synchronized Future<Void> last(Supplier<Future<Void>> change) {
         closed = true;
         if (probe != null) {
             probe.close();
         }
-        changes = changes.otherwise((Void) null).compose(_ -> listener.close());
+        changes = changes.otherwise((Void) null).compose(_ -> change.get());
         return on(home, changes);
     }
 

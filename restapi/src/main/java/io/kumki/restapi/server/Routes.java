@@ -8,6 +8,7 @@ import io.kumki.restapi.http.ListeningSocket;
 import io.kumki.restapi.http.LogText;
 import io.kumki.restapi.http.Query;
 import io.kumki.restapi.http.Refusal;
+import io.kumki.restapi.probes.DrainCheck;
 import io.kumki.restapi.probes.ProbeRequest;
 import io.kumki.restapi.probes.Probes;
 import io.kumki.restapi.routes.Dashboard;
@@ -56,6 +57,7 @@ final class Routes implements Handler<HttpServerRequest> {
     private final Responder responder;
     private final AuditLog audit;
     private volatile RequestAccess access;
+    private volatile boolean onlyBalancers;
 
     Routes(
             Vertx vertx,
@@ -85,6 +87,11 @@ final class Routes implements Handler<HttpServerRequest> {
         router.errorHandler(400, context -> finish(context, Failures.UNREADABLE));
     }
 
+    /** On any thread. */
+    void answerOnlyBalancers() {
+        onlyBalancers = true;
+    }
+
     void close() {
         audit.close();
     }
@@ -96,7 +103,12 @@ final class Routes implements Handler<HttpServerRequest> {
 
     @Override
     public void handle(HttpServerRequest request) {
-        if (connections.admit(channel(request), view.nowNanos())) {
+        if (onlyBalancers
+                && !DrainCheck.asked(
+                        LenientRequest.pathOf(request),
+                        Query.parse(LenientRequest.queryOf(request)))) {
+            ListeningSocket.cut(channel(request));
+        } else if (connections.admit(channel(request), view.nowNanos())) {
             router.handle(new LenientRequest(request));
         }
     }
@@ -121,9 +133,9 @@ final class Routes implements Handler<HttpServerRequest> {
         return responder.bytes(answer, access.config());
     }
 
-    /** Whether every request is logged, in which case none may bypass the router. */
-    boolean logsRequests() {
-        return LOG.isDebugEnabled();
+    /** Whether no request may bypass {@link #handle}, because each is logged or filtered. */
+    boolean seesEveryRequest() {
+        return onlyBalancers || LOG.isDebugEnabled();
     }
 
     private Route healthRoute() {

@@ -1,6 +1,7 @@
 package io.kumki.agent.features.roles;
 
 import io.kumki.agent.node.Companion;
+import io.kumki.agent.time.Deadline;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.cluster.Durations;
@@ -28,6 +29,7 @@ public final class RoleAnnouncer implements Companion {
     private static final Logger LOG = LoggerFactory.getLogger(RoleAnnouncer.class);
 
     private final List<Subscriber> subscribers;
+    private final BalancerDrain balancers;
     private final LoopClock clock;
 
     /**
@@ -49,7 +51,9 @@ public final class RoleAnnouncer implements Companion {
         }
     }
 
-    public RoleAnnouncer(List<? extends RoleListener> listeners, LoopClock clock) {
+    public RoleAnnouncer(
+            List<? extends RoleListener> listeners, BalancerDrain balancers, LoopClock clock) {
+        this.balancers = balancers;
         this.subscribers = listeners.stream().map(Subscriber::new).toList();
         this.clock = clock;
     }
@@ -77,7 +81,9 @@ public final class RoleAnnouncer implements Companion {
         if (ttl.isEmpty()) {
             return;
         }
-        Duration wait = Durations.shorter(limit, ttl.get());
+        Deadline deadline = Deadline.in(Durations.shorter(limit, ttl.get()));
+        drainBalancers(deadline);
+        Duration wait = deadline.left();
         awaitAll(
                 wait,
                 one -> {
@@ -86,6 +92,18 @@ public final class RoleAnnouncer implements Companion {
                             ? one.listener.beforePlannedStop(wait)
                             : one.listener.beforeStandbyLeaderStop(wait);
                 });
+    }
+
+    /** This comes first, so that the listeners' clients can write meanwhile. */
+    private void drainBalancers(Deadline deadline) throws InterruptedException {
+        CountDownLatch drained = new CountDownLatch(1);
+        clock.execute(() ->
+                balancers
+                        .beforePlannedStop(deadline.left().dividedBy(2))
+                        .onComplete(_ -> drained.countDown()));
+        if (!drained.await(deadline.left().toMillis(), TimeUnit.MILLISECONDS)) {
+            LOG.warn("the load balancers weren't drained in time; stopping the server anyway");
+        }
     }
 
     /** Like {@link #beforePlannedStop}, and also announces the restart of a standby. */

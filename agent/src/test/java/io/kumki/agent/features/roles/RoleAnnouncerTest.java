@@ -22,9 +22,9 @@ class RoleAnnouncerTest {
     private final Vertx vertx = Vertx.vertx();
     private final Listener first = new Listener();
     private final Listener second = new Listener();
+    private final VertxClock clock = new VertxClock(vertx, vertx.getOrCreateContext());
     private final RoleAnnouncer announcer =
-            new RoleAnnouncer(
-                    List.of(first, second), new VertxClock(vertx, vertx.getOrCreateContext()));
+            new RoleAnnouncer(List.of(first, second), new BalancerDrain(clock), clock);
 
     private static final class Listener implements RoleListener {
         final List<String> calls = new CopyOnWriteArrayList<>();
