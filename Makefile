@@ -31,7 +31,7 @@ packages: build ## a .deb and a tarball in target/packages, each with its own Ja
 	rm -rf target/packages
 	tools/build/make-packages
 
-demo: build ## three nodes and an etcd on this machine until Ctrl-C; ARGS=--check kills the primary, checks the failover and exits
+demo: build ## three nodes, an etcd and HAProxy on this machine until Ctrl-C; ARGS=--check kills the primary, checks the failover and exits
 	tools/deps/install demo
 	tools/demo $(ARGS)
 
@@ -60,7 +60,7 @@ bench: build ## Kumki beside Patroni 4.1 on this machine; ARGS= chooses parts, s
 	tools/deps/install bench
 	bench/run $(ARGS)
 
-pages: ## write the manual's generated pages
+pages: ## write the manual's generated pages, and compose's files for HAProxy
 	$(MVN) -Dquick -pl agent -am test '-Dtest=*DocumentTest,ImageConventionsTest' -Dsurefire.failIfNoSpecifiedTests=false \
 	    -Dkumki.write-routes=true -Dkumki.write-settings=true -Dkumki.write-variables=true -Dkumki.write-files=true
 

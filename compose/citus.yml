@@ -81,6 +81,7 @@ services:
     user: haproxy
     restart: unless-stopped
     command: [haproxy, -W, -db, -f, /etc/haproxy/haproxy.cfg]
+    environment: {MAX_READ_LAG: "${KUMKI_MAX_READ_LAG:-}"}
     volumes: ["./haproxy-citus.cfg:/etc/haproxy/haproxy.cfg:ro"]
     ports:
       - "127.0.0.1:${KUMKI_WRITE_PORT:-5002}:5000"

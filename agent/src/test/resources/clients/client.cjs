@@ -1,4 +1,4 @@
-// A writer on node's pg, with the driver's defaults. PooledWriter describes its arguments and output.
+// A writer on node's pg, with the driver's defaults. ClientWriter describes its arguments and output.
 const { setTimeout: pause } = require("node:timers/promises");
 const { Client } = require("pg");
 

@@ -1,4 +1,4 @@
-"""A writer on psycopg 3 or asyncpg, with the driver's defaults. PooledWriter describes its arguments and output."""
+"""A writer on psycopg 3 or asyncpg, with the driver's defaults. ClientWriter describes its arguments and output."""
 
 import asyncio
 import itertools

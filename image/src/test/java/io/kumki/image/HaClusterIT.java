@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 class HaClusterIT {
     private static final List<String> NODES = List.of("node1", "node2", "node3");
     private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final String APPLICATIONS = "\"$TOP\"/agent/src/test/resources/applications";
     private static final Pattern BLOCK = Pattern.compile("(?s)```bash\n(.*?)```");
 
     private final String page = Files.readString(ComposeProject.TOP.resolve("compose/README.md"));
@@ -41,7 +42,7 @@ class HaClusterIT {
         try (cluster) {
             assertThat(cluster.prepare()).contains("Dashboard:  https://127.0.0.1:");
             cluster.type(block("Start"));
-            cluster.environment.put("PORT", String.valueOf(cluster.port("haproxy", 5002)));
+            cluster.environment.put("PORT", String.valueOf(cluster.port("haproxy", 5000)));
             follow("Connect");
             assertThat(follow("Check the backups"))
                     .contains("no armed watchdog", "0 critical, 0 warnings, 1 note");
@@ -50,7 +51,10 @@ class HaClusterIT {
             type("psql -c 'CREATE TABLE rows (id bigint PRIMARY KEY)'");
 
             startWriter();
+            doctorFindsDjangoOnThePooler();
+            frameworks("start_frameworks");
             anotherMemberLeadsAfter(block("Kill the leader"));
+            frameworks("stop_frameworks 1");
             aLeaderWithoutNetworkStops();
             etcdReturnsWithoutItsVolumes();
             plannedChangesCauseNoError();
@@ -128,10 +132,12 @@ class HaClusterIT {
         type("printf 'FROM %s\\nLABEL next=yes' $KUMKI_IMAGE | docker build -qt kumki-next:test -");
         cluster.environment.put("KUMKI_IMAGE", "kumki-next:test");
         startWriter();
+        frameworks("start_frameworks");
 
         assertThat(follow("Switch over, and replace the image"))
                 .contains("Successfully switched over");
 
+        frameworks("stop_frameworks 0");
         writer.awaitMoreRows();
         assertThat((Throwable) writer.lastRefusal()).isNull();
         assertThat(NODES)
@@ -157,7 +163,7 @@ class HaClusterIT {
         cluster.environment.remove("COMPOSE_PROJECT_NAME");
         type("rm .env; ./prepare --no-build");
         follow("Start");
-        cluster.environment.put("PORT", String.valueOf(cluster.port("haproxy", 5002)));
+        cluster.environment.put("PORT", String.valueOf(cluster.port("haproxy", 5000)));
         requireAllRows();
     }
 
@@ -184,6 +190,30 @@ class HaClusterIT {
                 () -> type(prometheus + "'query?query=sum(up)'").contains("\"3\""),
                 () -> type(prometheus + "targets"));
         assertThat(type(prometheus + "rules")).contains("KumkiWouldNotSurviveSiteLoss");
+    }
+
+    private void doctorFindsDjangoOnThePooler() {
+        assertThat(
+                        type(
+                                "PGPORT="
+                                        + cluster.port("haproxy", 5002)
+                                        + " /usr/bin/python3 -B "
+                                        + APPLICATIONS
+                                        + "/with_django.py check"))
+                .contains("error iterator()");
+        String doctor = "doctor -f json || [ $? = 1 ]";
+        Await.until(
+                "doctor's finding",
+                LIMIT,
+                () -> cluster.ctl(doctor).contains("has lost a cursor"),
+                () -> cluster.ctl(doctor));
+        assertThat(cluster.compose("logs", leader())).contains("ERROR:  cursor \"_django_curs_");
+    }
+
+    /** Django and PHP, on the address of the section "Connect". */
+    private void frameworks(String command) {
+        System.out.println(
+                type(". \"$TOP\"/tools/test/frameworks " + APPLICATIONS + " ..; " + command));
     }
 
     private void startWriter() {
@@ -216,7 +246,7 @@ class HaClusterIT {
                 page.lines().filter(line -> line.matches("kumkictl\\(\\).*|export PG.*")).toList();
         return cluster.type(
                 (String.join("\n", definitions) + "\n" + commands)
-                        .replace("PGPORT=5002", "PGPORT=$PORT")
+                        .replace("PGPORT=5000", "PGPORT=$PORT")
                         .replace(" kumki-tools ", " $KUMKI_TOOLS_IMAGE "));
     }
 }

@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
@@ -60,7 +61,7 @@ final class TableTrial {
     private final Map<String, List<Client>> groups = new LinkedHashMap<>();
     private final Queue<Yes> probes = new ConcurrentLinkedQueue<>();
     private final Queue<Yes> verdicts = new ConcurrentLinkedQueue<>();
-    private final List<PooledPort> ports = new ArrayList<>();
+    private final List<ChaosHaproxy> ports = new ArrayList<>();
     private volatile boolean asking = true;
 
     TableTrial(TableFault fault, TableFault.Cast cast, GeneratedUrls urls) throws IOException {
@@ -82,17 +83,21 @@ final class TableTrial {
                     List.of(Client.jdbc(Client.url(fault.survivor(cast), POOLER_PORT))));
         }
         if (fault == TableFault.PRIMARY_DIES && kumki) {
-            ports.add(new PooledPort(cast.primaryFirst()));
-            ports.add(new PooledPort(cast.primaryFirst().reversed()));
+            ports.add(new ChaosHaproxy(cast.primaryFirst()));
+            ports.add(new ChaosHaproxy(cast.primaryFirst().reversed()));
+            groups.put("port 5000 and libpq", List.of(ports.getFirst().libpq(ChaosHaproxy.FIRST)));
+            groups.put(
+                    "port 5000 and pgjdbc",
+                    List.of(Client.jdbc(ports.getLast().jdbcUrl(ChaosHaproxy.FIRST))));
             groups.put(
                     "port 5002 and libpq on the pooler that dies",
-                    List.of(ports.getFirst().libpq()));
+                    List.of(ports.getFirst().libpq(ChaosHaproxy.POOLED)));
             groups.put(
                     "port 5002 and pgjdbc on the pooler that dies",
-                    List.of(ports.getFirst().jdbc()));
+                    List.of(Client.jdbc(ports.getFirst().jdbcUrl(ChaosHaproxy.POOLED))));
             groups.put(
                     "port 5002 and pgjdbc on a pooler that survives",
-                    List.of(ports.getLast().jdbc()));
+                    List.of(Client.jdbc(ports.getLast().jdbcUrl(ChaosHaproxy.POOLED))));
         }
         if (fault == TableFault.PRIMARY_DIES || fault == TableFault.REBOOT) {
             String way = kumki ? "POOLER" : "DIRECT";
@@ -140,6 +145,10 @@ final class TableTrial {
                     Duration.ofMillis(500));
         }
         Runnable undo = fault.inject(cast);
+        Optional<NewConnections> logins =
+                ports.stream()
+                        .findFirst()
+                        .map(haproxy -> new NewConnections(haproxy.jdbcUrl(ChaosHaproxy.FIRST)));
         try {
             if (kumki) {
                 checks.duringFault();
@@ -162,11 +171,12 @@ final class TableTrial {
                                     + cast.cluster().describe());
                 }
                 checks.afterFault();
+                logins.ifPresent(NewConnections::requireNoFailure);
             }
             return samples(beganNanos, endNanos, undo);
         } finally {
             asking = false;
-            ports.forEach(PooledPort::close);
+            ports.forEach(ChaosHaproxy::close);
             checks.close();
         }
     }

@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -33,7 +34,7 @@ class HaproxyIT {
     void start() throws Exception {
         assumeTrue(Files.isExecutable(TestHaproxy.PROGRAM), "package haproxy isn't installed");
         cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(20));
-        haproxy = new TestHaproxy(cluster, List.of());
+        haproxy = new TestHaproxy(cluster, List.of(), TestHaproxy::patient);
     }
 
     @AfterAll
@@ -72,6 +73,31 @@ class HaproxyIT {
         cluster.killAndExpire(second);
         cluster.awaitLeaderOtherThan(second, Duration.ofSeconds(40));
         awaitWritesGoTo(cluster, haproxy.writePort);
+    }
+
+    @Test
+    void aStoppedAgentLetsARunningRequestFinishWhileNewConnectionsWait() throws Exception {
+        TestNode old = cluster.leader();
+        int logged = haproxy.log().length();
+        FutureTask<Integer> waiting = new FutureTask<>(() -> serverBehind(haproxy.writePort));
+        try (Connection request = connect(haproxy.writePort)) {
+            Sql.execute(request, "BEGIN; INSERT INTO through_proxy VALUES (4711)");
+            TestNode.signal("TERM", old.agentPid());
+            Await.until(
+                    "the drain",
+                    TestCluster.HEALTHY,
+                    () -> haproxy.log().indexOf("write/" + old.name + " is stopping", logged) >= 0,
+                    haproxy::log);
+            Thread.ofPlatform().daemon().start(waiting);
+            assertThat(old.leads()).isFalse();
+            Sql.execute(request, "COMMIT");
+        }
+
+        TestNode next = cluster.awaitLeaderOtherThan(old, TestCluster.HEALTHY);
+        assertThat(waiting.get()).isEqualTo(next.pgPort);
+        assertThat(next.query("SELECT count(*) FROM through_proxy WHERE id = 4711")).isEqualTo("1");
+        Await.until(
+                "the agent's end", TestCluster.HEALTHY, () -> !old.agentLives(), cluster::describe);
     }
 
     @Test
@@ -163,7 +189,9 @@ class HaproxyIT {
 
     static Connection connect(int port) throws Exception {
         return DriverManager.getConnection(
-                "jdbc:postgresql://127.0.0.1:" + port + "/postgres?" + TestNode.jdbcTimeouts(),
+                "jdbc:postgresql://127.0.0.1:"
+                        + port
+                        + "/postgres?sslResponseTimeout=120000&socketTimeout=120",
                 "postgres",
                 TestNode.PASSWORD);
     }

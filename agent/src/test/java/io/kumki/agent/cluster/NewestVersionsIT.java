@@ -83,7 +83,7 @@ class NewestVersionsIT {
         cluster.awaitHealthy();
         poolers.createApplication();
         try (Connection owner = TestPoolers.connect(leader().pgPort, "app", "postgres", "")) {
-            TestPoolers.query(owner, Files.readString(PooledWriter.SCRIPTS.resolve("schema.sql")));
+            TestPoolers.query(owner, Files.readString(ClientWriter.SCRIPTS.resolve("schema.sql")));
         }
         awaitBackupOf(OLD);
         return lived;

@@ -13,8 +13,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
-/** The clients of a whole scenario: five writers, a logical consumer and pg_dump. */
+/**
+ * The clients of a whole scenario: five pooled writers, two frameworks, a logical consumer and
+ * pg_dump.
+ */
 final class RealClients implements AutoCloseable {
 
     private static final String PROGRAMS = "/var/tmp/kumki-upgrade-programs/17/bin/";
@@ -24,7 +28,8 @@ final class RealClients implements AutoCloseable {
 
     private final TestCluster cluster;
     private final TestPoolers poolers;
-    private final List<PooledWriter> writers = new ArrayList<>();
+    private final List<ClientWriter> writers = new ArrayList<>();
+    private final Applications applications = new Applications();
     private Process consumer;
     private TestHaproxy haproxy;
 
@@ -39,13 +44,25 @@ final class RealClients implements AutoCloseable {
      */
     void start() throws IOException {
         List<Integer> ports = cluster.nodes.stream().map(poolers::port).toList();
-        haproxy = new TestHaproxy(cluster, ports);
+        haproxy = new TestHaproxy(cluster, ports, TestHaproxy::patient);
         List<Integer> oneAddress = List.of(haproxy.pooledPort);
-        writers.add(PooledWriter.hikari(oneAddress));
-        writers.add(PooledWriter.python("psycopg", "psycopg_a", ports));
-        writers.add(PooledWriter.python("psycopg", "psycopg_b", oneAddress));
-        writers.add(PooledWriter.python("asyncpg", "asyncpg", ports));
-        writers.add(PooledWriter.node(ports.reversed()));
+        writers.add(ClientWriter.hikari(oneAddress));
+        writers.add(ClientWriter.python("psycopg", "psycopg_a", ports));
+        writers.add(ClientWriter.python("psycopg", "psycopg_b", oneAddress));
+        writers.add(ClientWriter.python("asyncpg", "asyncpg", ports));
+        writers.add(ClientWriter.node(ports.reversed()));
+        for (Framework framework : List.of(Framework.DJANGO, Framework.PHP)) {
+            applications.start(
+                    framework.name(), framework.command(haproxy.writePort, "write", "1"));
+        }
+    }
+
+    int firstPort() {
+        return haproxy.writePort;
+    }
+
+    private Stream<ClientWriter> allWriters() {
+        return Stream.concat(writers.stream(), applications.writers.stream());
     }
 
     /**
@@ -138,7 +155,7 @@ final class RealClients implements AutoCloseable {
     void assertIntact(TestNode primary) throws SQLException {
         List<Integer> before =
                 writers.stream().map(writer -> writer.lines("committed").size()).toList();
-        for (PooledWriter writer : writers) {
+        for (ClientWriter writer : writers) {
             int goal = before.get(writers.indexOf(writer)) + ROUND;
             await(
                     "commits of " + writer.name,
@@ -148,17 +165,19 @@ final class RealClients implements AutoCloseable {
             assertThat(writer.lines("wrong")).as("wrong results of " + writer.name).isEmpty();
         }
         assertHas(primary, "app", committed());
+        applications.assertIntact(primary, 2);
     }
 
     void assertNoErrors() {
-        writers.forEach(writer ->
-                assertThat(writer.lines("error"))
-                        .as(() -> writer.name + " in " + cluster.describe())
-                        .isEmpty());
+        allWriters()
+                .forEach(writer ->
+                        assertThat(writer.lines("error"))
+                                .as(() -> writer.name + " in " + cluster.describe())
+                                .isEmpty());
     }
 
     void forgetErrors() {
-        writers.forEach(PooledWriter::forgetErrors);
+        allWriters().forEach(ClientWriter::forgetErrors);
     }
 
     List<String> committed() {
@@ -207,7 +226,7 @@ final class RealClients implements AutoCloseable {
     @Override
     public void close() {
         endConsumer();
-        writers.forEach(PooledWriter::close);
+        allWriters().forEach(ClientWriter::close);
         if (haproxy != null) {
             haproxy.close();
         }

@@ -17,13 +17,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Users' drivers with their defaults, through PgBouncer 1.24, while the cluster goes through
- * planned changes and faults.
+ * Users' drivers with their defaults, through PgBouncer 1.24, and their frameworks on HAProxy's
+ * port 5000, while the cluster goes through planned changes and faults.
  */
 class RealClientsIT {
 
-    private static final Path PGBOUNCER = Path.of("/var/tmp/kumki-pgbouncer-new/pgbouncer");
-    private static final Path SERVERS = Path.of("/var/tmp/kumki-upgrade-programs");
+    static final Path PGBOUNCER = Path.of("/var/tmp/kumki-pgbouncer-new/pgbouncer");
+    static final Path SERVERS = Path.of("/var/tmp/kumki-upgrade-programs");
     private static final String NEXT_PASSWORD = "next-Secr3t";
     private static final int TTL = 120;
 
@@ -43,7 +43,7 @@ class RealClientsIT {
     @Test
     void noResultIsWrongAndNoRowIsLost() throws Exception {
         assumeTrue(
-                Stream.of(PGBOUNCER, PooledWriter.NODE_MODULES, SERVERS.resolve("17/complete"))
+                Stream.of(PGBOUNCER, ClientWriter.NODE_MODULES, SERVERS.resolve("17/complete"))
                         .allMatch(Files::exists),
                 "NOT TESTED: run tools/deps/fetch-clients and tools/deps/fetch-upgrade-programs 17");
         start();
@@ -55,6 +55,31 @@ class RealClientsIT {
         failsOver();
         loadsADump();
         upgrades();
+        frameworksFitTheFirstAddressButNotThePooler();
+    }
+
+    /** These servers have no log file, like those in containers. */
+    private void frameworksFitTheFirstAddressButNotThePooler() {
+        for (Framework framework : List.of(Framework.DJANGO, Framework.PHP, Framework.SQLALCHEMY)) {
+            assertThat(framework.check(clients.firstPort()))
+                    .allMatch(line -> line.startsWith("right"));
+        }
+        InProcessCtl ctl = new InProcessCtl(leader());
+        assertThat(ctl.prints("doctor -f json")).doesNotContain("a cursor", "PHP couldn't");
+
+        int pooler = poolers.port(cluster.others(leader()).getFirst());
+        assertThat(Framework.DJANGO.check(pooler))
+                .anyMatch(line -> line.startsWith("error iterator()"));
+        // PHP 8.4 with libpq 17 keeps it
+        boolean losesCommit = Framework.PHP.check(pooler).contains("wrong PDO's commit: 0");
+        Await.untilAsserted(
+                "doctor's findings",
+                TestCluster.HEALTHY,
+                () ->
+                        assertThat(ctl.prints("doctor -f json"))
+                                .contains("has lost a cursor")
+                                .matches(text -> text.contains("PHP couldn't free") == losesCommit),
+                cluster::describe);
     }
 
     private void start() throws Exception {
@@ -79,12 +104,13 @@ class RealClientsIT {
         cluster.awaitHealthy();
         poolers.createApplication();
         try (Connection owner = TestPoolers.connect(leader().pgPort, "app", "postgres", "")) {
-            TestPoolers.query(owner, Files.readString(PooledWriter.SCRIPTS.resolve("schema.sql")));
+            TestPoolers.query(owner, Files.readString(ClientWriter.SCRIPTS.resolve("schema.sql")));
         }
         ctl(
                 0,
                 "edit-config --force -s slots.feed.type=logical -s slots.feed.database=app -s slots.feed.plugin=test_decoding");
         clients.awaitSlots();
+        Framework.createTables(leader());
         clients.start();
         assertNoClientNoticed();
     }

@@ -4,15 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.config.HostPort;
 import io.kumki.ctl.setup.Disk;
-import io.kumki.ctl.setup.Template;
+import io.kumki.ctl.setup.HaproxyFile;
 import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.function.Function;
-import java.util.stream.Collectors;
+import java.util.function.UnaryOperator;
 
 /**
  * HAProxy with the file of {@code kumkictl init}, changed only for the test's ports, user and lack
@@ -20,48 +19,48 @@ import java.util.stream.Collectors;
  */
 final class TestHaproxy implements AutoCloseable {
     static final Path PROGRAM = Path.of("/usr/sbin/haproxy");
+    private static final int CLOSED_PORT = 1;
 
     final int writePort = FreePort.next();
     final int readPort = FreePort.next();
     final int pooledPort = FreePort.next();
+    private final Path log;
     private final Process process;
 
     /**
-     * @param poolers their ports
+     * @param poolers their ports, in the order of the nodes; empty without poolers
      */
-    TestHaproxy(TestCluster cluster, List<Integer> poolers) throws IOException {
+    TestHaproxy(TestCluster cluster, List<Integer> poolers, UnaryOperator<String> edit)
+            throws IOException {
+        this(
+                PROGRAM,
+                cluster.home(),
+                cluster.nodes.stream()
+                        .map(node ->
+                                new HaproxyFile.Target(
+                                        node.name,
+                                        "127.0.0.1",
+                                        node.pgPort,
+                                        node.restPort,
+                                        poolers.isEmpty()
+                                                ? CLOSED_PORT
+                                                : poolers.get(cluster.nodes.indexOf(node))))
+                        .toList(),
+                edit);
+    }
+
+    TestHaproxy(
+            Path program, Path home, List<HaproxyFile.Target> members, UnaryOperator<String> edit)
+            throws IOException {
+        String base = home + "/haproxy" + writePort;
         String text =
-                new Template("haproxy.cfg")
-                        .with("name", "it")
-                        .with("address", "127.0.0.1")
-                        .with(
-                                "poolers",
-                                lines(poolers, port -> "p%1$d 127.0.0.1:%1$d".formatted(port)))
-                        .with(
-                                "servers",
-                                lines(
-                                        cluster.nodes,
-                                        node ->
-                                                "%s 127.0.0.1:%d port %d"
-                                                        .formatted(
-                                                                node.name,
-                                                                node.pgPort,
-                                                                node.restPort)))
-                        .with(
-                                "agents",
-                                lines(
-                                        cluster.nodes,
-                                        node -> node.name + " 127.0.0.1:" + node.restPort))
-                        .text()
-                        .replace(":5000 ", ":" + writePort + " ")
-                        .replace(":5001 ", ":" + readPort + " ")
-                        .replace(":5002 ", ":" + pooledPort + " ")
-                        .replace("/run/haproxy", cluster.home().toString())
-                        .replaceAll("maxconn \\d+|(user|group) haproxy|(check-)?ssl verify.*", "");
-        Path file = Files.writeString(cluster.home().resolve("haproxy.cfg"), text);
-        Path log = cluster.home().resolve("haproxy.log");
+                HaproxyFile.plain(members, "127.0.0.1:" + writePort, "127.0.0.1:" + readPort, base)
+                        .with("pooled", HaproxyFile.pooled(members, "127.0.0.1:" + pooledPort))
+                        .text();
+        Path file = Files.writeString(Path.of(base + ".cfg"), edit.apply(text));
+        log = Path.of(base + ".log");
         process =
-                new ProcessBuilder(PROGRAM.toString(), "-db", "-n", "200", "-f", file.toString())
+                new ProcessBuilder(program.toString(), "-db", "-f", file.toString())
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();
@@ -70,16 +69,29 @@ final class TestHaproxy implements AutoCloseable {
                 TestCluster.HEALTHY,
                 () ->
                         !process.isAlive()
-                                || new HostPort("127.0.0.1", readPort)
+                                || new HostPort("127.0.0.1", writePort)
                                         .answers(Duration.ofSeconds(1)),
-                () -> Disk.read(log));
-        assertThat(process.isAlive()).as(Disk.read(log)).isTrue();
+                this::log);
+        assertThat(process.isAlive()).as(this::log).isTrue();
     }
 
-    private static <T> String lines(List<T> servers, Function<T, String> line) {
-        return servers.stream()
-                .map(server -> "    server " + line.apply(server) + "\n")
-                .collect(Collectors.joining());
+    /** On a busy machine, a request can take seconds, and an upgrade minutes. */
+    static String patient(String file) {
+        return changed(changed(file, "drain=2s", "drain=10s"), "retries 120", "retries 1200");
+    }
+
+    static String changed(String file, String old, String replacement) {
+        assertThat(file).contains(old);
+        return file.replace(old, replacement);
+    }
+
+    /** What a reload does to the old process. */
+    void softStop() {
+        TestNode.signal("USR1", process.pid());
+    }
+
+    String log() {
+        return Disk.read(log);
     }
 
     @Override

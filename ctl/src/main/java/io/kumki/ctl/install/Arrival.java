@@ -245,18 +245,15 @@ public final class Arrival {
                     "Applications connect to the coordinator, which registers this worker. Follow that with kumkictl citus status.");
             return;
         }
-        boolean pooler = session.config().value("pgbouncer.enabled").equals(Optional.of("true"));
-        print(
-                pooler
-                        ? "Applications connect through the poolers:"
-                        : "The pooler is off. It needs PgBouncer 1.22 or newer (docs/tasks/pooler.md). Applications connect directly:");
-        print(
-                "  "
-                        + ClientFiles.url(
-                                bundle.cluster(),
-                                pooler ? Machine.POOLER_PORT : Machine.POSTGRES_PORT));
-        print(
-                "The directory clients from kumkictl init has the password and ca.crt. Its haproxy.cfg gives every driver one address.");
+        print("Applications connect through HAProxy (docs/install.md):");
+        print("  " + ClientFiles.firstUrl(bundle.cluster()));
+        print("Without HAProxy, a driver that takes several hosts finds the primary itself:");
+        print("  " + ClientFiles.url(bundle.cluster(), Machine.POSTGRES_PORT));
+        print("The directory clients from kumkictl init has haproxy.cfg, ca.crt and the password.");
+        if (!session.config().value("pgbouncer.enabled").equals(Optional.of("true"))) {
+            print(
+                    "The pooler is off. It is optional, and needs PgBouncer 1.22 or newer (docs/tasks/pooler.md).");
+        }
     }
 
     private void print(String line) {

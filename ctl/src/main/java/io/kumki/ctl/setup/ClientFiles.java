@@ -44,7 +44,17 @@ public final class ClientFiles {
 
     private ClientFiles() {}
 
-    /** The application's connection string for libpq, without its password. */
+    /** The application's connection string for HAProxy's port 5000, without its password. */
+    public static String firstUrl(Description cluster) {
+        return firstUrl(cluster.clients(), cluster.clients().haproxyHost());
+    }
+
+    private static String firstUrl(Clients application, String haproxy) {
+        return "postgresql://%s@%s:5000/%s?sslmode=verify-full&sslrootcert=ca.crt"
+                .formatted(application.role(), haproxy, application.database());
+    }
+
+    /** The application's connection string with all members, for libpq and without its password. */
     public static String url(Description cluster, int port) {
         return url(cluster, port, LIBPQ);
     }
@@ -128,6 +138,7 @@ public final class ClientFiles {
                         password.map(text ->
                                         "export PGPASSWORD='" + text.replace("'", "'\\''") + "'")
                                 .orElse("# The password is unchanged."))
+                .with("HAPROXY_URL", firstUrl(application, installed.clients().haproxyHost()))
                 .with("BATCH_URL", url(cluster, Machine.POSTGRES_PORT))
                 .with("BATCH_JDBC_URL", jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC))
                 .text();
@@ -180,26 +191,10 @@ public final class ClientFiles {
     /** An existing file keeps its address, because clients on other machines may use it. */
     private static String haproxy(Description cluster, Path old) {
         Matcher kept = WRITE_ADDRESS.matcher(Files.exists(old) ? Disk.read(old) : "");
-        return new Template("haproxy.cfg")
-                .with("name", cluster.name())
-                .with(
-                        "address",
-                        cluster.clients()
-                                .haproxy()
-                                .orElse(
-                                        kept.find()
-                                                ? kept.group(1)
-                                                : cluster.clients().haproxyHost()))
-                .with("poolers", servers(cluster, Machine.POOLER_PORT))
-                .with("servers", servers(cluster, Machine.POSTGRES_PORT))
-                .with("agents", servers(cluster, Machine.REST_PORT))
-                .text();
-    }
-
-    private static String servers(Description cluster, int port) {
-        return cluster.layout().servingClients().stream()
-                .map(machine ->
-                        "    server %s %s:%d\n".formatted(machine.name(), machine.address(), port))
-                .collect(Collectors.joining());
+        return HaproxyFile.installed(
+                cluster,
+                cluster.clients()
+                        .haproxy()
+                        .orElse(kept.find() ? kept.group(1) : cluster.clients().haproxyHost()));
     }
 }

@@ -10,13 +10,15 @@ import java.util.Optional;
  * @param networks from where they may log in, besides the members' networks
  * @param names under which they reach the cluster, besides the machines' own
  * @param haproxy the address that HAProxy listens on, if the operator has named one
+ * @param maxReadLag a standby that is further behind gets no new connections from HAProxy
  */
 public record Clients(
         List<String> networks,
         List<String> names,
         String database,
         String role,
-        Optional<String> haproxy) {
+        Optional<String> haproxy,
+        Optional<String> maxReadLag) {
 
     /** The roles that only members may use. */
     public static final List<String> CLUSTER_ROLES =
@@ -31,6 +33,7 @@ public record Clients(
         names.forEach(name -> Syntax.HOST.check("the client name", name));
         haproxy.filter(address -> !address.equals(EVERY_ADDRESS))
                 .ifPresent(address -> Syntax.ADDRESS.check("HAProxy's address", address));
+        maxReadLag.ifPresent(lag -> Syntax.SIZE.check("max_read_lag (--max-read-lag)", lag));
         if (Syntax.NAME
                 .check("the database", database)
                 .matches("postgres|template[01]|pgbouncer")) {
@@ -47,7 +50,7 @@ public record Clients(
     }
 
     public Clients(List<String> networks, List<String> names, String database, String role) {
-        this(networks, names, database, role, Optional.empty());
+        this(networks, names, database, role, Optional.empty(), Optional.empty());
     }
 
     /** The address under which applications reach HAProxy. */

@@ -70,7 +70,8 @@ public record Description(
                         clients.names(),
                         clients.database(),
                         clients.role(),
-                        clients.haproxy()),
+                        clients.haproxy(),
+                        clients.maxReadLag()),
                 options,
                 revision);
     }

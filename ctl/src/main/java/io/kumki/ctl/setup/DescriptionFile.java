@@ -23,6 +23,7 @@ public final class DescriptionFile {
                     "clients",
                     "client_names",
                     "haproxy_address",
+                    "max_read_lag",
                     "database",
                     "role",
                     "backups",
@@ -63,7 +64,8 @@ public final class DescriptionFile {
                         fields.texts("client_names"),
                         fields.text("database"),
                         fields.text("role"),
-                        Optional.of("haproxy_address").filter(fields::has).map(fields::text)),
+                        Optional.of("haproxy_address").filter(fields::has).map(fields::text),
+                        Optional.of("max_read_lag").filter(fields::has).map(fields::text)),
                 new Description.Options(
                         fields.textOrFalse("backups"),
                         fields.flag("rest_certificates"),
@@ -125,6 +127,14 @@ public final class DescriptionFile {
                                 .map(address ->
                                         "\n# The address that HAProxy listens on:\nhaproxy_address: "
                                                 + address)
+                                .orElse(""))
+                .with(
+                        "max_read_lag",
+                        cluster.clients()
+                                .maxReadLag()
+                                .map(lag ->
+                                        "\n# A standby that is further behind gets no new connections from HAProxy:\nmax_read_lag: "
+                                                + lag)
                                 .orElse(""))
                 .with("database", cluster.clients().database())
                 .with("role", cluster.clients().role())

@@ -26,6 +26,7 @@ public enum Syntax {
     PATH(
             "(/(?!\\.\\.?(/|$))[\\w.@+-]{1,255}){1,40}/?",
             "an absolute path of letters, digits and . _ - + @"),
+    SIZE("[1-9]\\d{0,5}(kB|MB|GB)", "a whole number with the unit kB, MB or GB, such as 16MB"),
     ID("[A-Za-z0-9]{32}", "the 32 letters and digits that kumkictl init wrote"),
     TIME(
             "\\d{4}-\\d\\d-\\d\\d[ T]\\d\\d:\\d\\d(:\\d\\d(\\.\\d{1,6})?)?(Z|[+-]\\d\\d(:\\d\\d)?)",

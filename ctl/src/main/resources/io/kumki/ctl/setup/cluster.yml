@@ -12,7 +12,7 @@ members_networks: {{members_networks}}
 # The networks from which only other roles log in:
 clients: {{clients}}
 # More names for the certificates, such as that of a load balancer:
-client_names: {{client_names}}{{haproxy_address}}
+client_names: {{client_names}}{{haproxy_address}}{{max_read_lag}}
 # The URLs of etcd, if the machines don't run it:
 external_etcd: {{external_etcd}}
 

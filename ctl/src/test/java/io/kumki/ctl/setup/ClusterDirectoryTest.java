@@ -75,6 +75,34 @@ class ClusterDirectoryTest {
     }
 
     @Test
+    void theFirstStringsKeepSessions() throws Exception {
+        place.init();
+
+        assertThat(
+                        Files.readAllLines(place.directory().resolve("clients/connections.env"))
+                                .stream()
+                                .filter(line -> line.contains("postgresql://"))
+                                .limit(2))
+                .hasSize(2)
+                .allMatch(line -> line.contains("127.0.0.1:5000/shop"));
+    }
+
+    @Test
+    void theLimitOfTheLagIsCheckedAndOutlastsChanges() {
+        String init = "init shop pg-1=10.0.0.1 --no-backups --max-read-lag ";
+        assertThat(place.run(init + "16mb").err())
+                .contains("max_read_lag", "'16mb'", "such as 16MB");
+        assertThat(place.directory()).doesNotExist();
+
+        place.succeed(init + "16MB");
+        place.succeed("machine add pg-2=10.0.0.2");
+
+        assertThat(place.directory().resolve("clients/haproxy.cfg"))
+                .content()
+                .contains("/replica?lag=16MB", "10.0.0.2:");
+    }
+
+    @Test
     void aMachineInANewNetworkIsInstalledAfterThoseThatMustAdmitIt() {
         place.succeed(
                 "init shop pg-1=10.0.0.1 pg-2=10.0.0.2 --witness w=10.0.3.1 --adopt pg-1:17 --no-backups");

@@ -99,6 +99,13 @@ public final class InitCommand extends SetupCommand {
     private @Nullable String haproxy;
 
     @Option(
+            names = "--max-read-lag",
+            paramLabel = "SIZE",
+            description =
+                    "HAProxy sends no new readers to a standby that is further behind, such as 16MB (default: no limit)")
+    private @Nullable String maxReadLag;
+
+    @Option(
             names = "--database",
             paramLabel = "NAME",
             description = "the application's database (default: the cluster's name)")
@@ -178,7 +185,8 @@ public final class InitCommand extends SetupCommand {
                                 clientNames,
                                 Objects.requireNonNullElse(database, name),
                                 role,
-                                Optional.ofNullable(haproxy)),
+                                Optional.ofNullable(haproxy),
+                                Optional.ofNullable(maxReadLag)),
                         new Description.Options(
                                 Optional.ofNullable(backups),
                                 restCertificates,

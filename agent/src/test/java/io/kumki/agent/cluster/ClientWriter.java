@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
@@ -25,21 +26,23 @@ import java.util.stream.Collectors;
  * <p>A script gets the name, the role, the three statements and the ports. For each transaction it
  * prints {@code committed N}, {@code wrong …} or {@code error …}.
  */
-final class PooledWriter implements AutoCloseable {
+final class ClientWriter implements AutoCloseable {
 
     static final Path SCRIPTS = Path.of("src/test/resources/clients").toAbsolutePath();
     static final Path NODE_MODULES = Path.of("/var/tmp/kumki-node-pg/node_modules");
 
     final String name;
     private final Queue<String> output = new ConcurrentLinkedQueue<>();
+    private final AtomicLong longestPauseNanos = new AtomicLong();
+    private long committedNanos = System.nanoTime();
     private Runnable stop = () -> {};
     private Thread thread;
 
-    private PooledWriter(String name) {
+    private ClientWriter(String name) {
         this.name = name;
     }
 
-    static PooledWriter python(String driver, String name, List<Integer> ports) throws IOException {
+    static ClientWriter python(String driver, String name, List<Integer> ports) throws IOException {
         return script(
                 List.of("/usr/bin/python3", SCRIPTS.resolve("client.py").toString(), driver),
                 name,
@@ -47,15 +50,15 @@ final class PooledWriter implements AutoCloseable {
                 ports);
     }
 
-    static PooledWriter node(List<Integer> ports) throws IOException {
+    static ClientWriter node(List<Integer> ports) throws IOException {
         return script(
                 List.of("node", SCRIPTS.resolve("client.cjs").toString()), "node", "web", ports);
     }
 
-    private static PooledWriter script(
+    private static ClientWriter script(
             List<String> program, String name, String role, List<Integer> ports)
             throws IOException {
-        PooledWriter writer = new PooledWriter(name);
+        ClientWriter writer = new ClientWriter(name);
         List<String> command = new ArrayList<>(program);
         command.addAll(List.of(name, role, writer.insert(), writer.select(), writer.litter()));
         ports.forEach(port -> command.add(port.toString()));
@@ -69,20 +72,35 @@ final class PooledWriter implements AutoCloseable {
                                 NODE_MODULES.toString(),
                                 "HOME",
                                 "/nonexistent"));
+        return running(writer, builder);
+    }
+
+    /** Another application that prints such lines, like a {@link Framework}. */
+    static ClientWriter of(String name, List<String> command) throws IOException {
+        return running(
+                new ClientWriter(name), new ProcessBuilder(command).redirectErrorStream(true));
+    }
+
+    private static ClientWriter running(ClientWriter writer, ProcessBuilder builder)
+            throws IOException {
         Process process = builder.start();
-        writer.stop = process.toHandle()::destroyForcibly;
+        writer.stop =
+                () -> {
+                    process.descendants().forEach(ProcessHandle::destroyForcibly);
+                    process.toHandle().destroyForcibly();
+                };
         writer.thread =
                 Thread.ofPlatform()
                         .daemon()
                         .start(() ->
                                 process.inputReader(StandardCharsets.UTF_8)
                                         .lines()
-                                        .forEach(writer.output::add));
+                                        .forEach(writer::record));
         return writer;
     }
 
-    static PooledWriter hikari(List<Integer> ports) {
-        PooledWriter writer = new PooledWriter("hikari");
+    static ClientWriter hikari(List<Integer> ports) {
+        ClientWriter writer = new ClientWriter("hikari");
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(
                 ports.stream()
@@ -143,6 +161,20 @@ final class PooledWriter implements AutoCloseable {
                 .filter(line -> line.startsWith(word + " "))
                 .map(line -> line.substring(word.length() + 1))
                 .toList();
+    }
+
+    private void record(String line) {
+        if (line.startsWith("committed ")) {
+            long now = System.nanoTime();
+            longestPauseNanos.accumulateAndGet(now - committedNanos, Math::max);
+            committedNanos = now;
+        }
+        output.add(line);
+    }
+
+    /** The longest time between two commits of a script, since the last call. */
+    Duration takeLongestPause() {
+        return Duration.ofNanos(longestPauseNanos.getAndSet(0));
     }
 
     void forgetErrors() {

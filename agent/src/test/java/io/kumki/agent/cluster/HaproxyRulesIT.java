@@ -1,0 +1,182 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.vertx.core.Vertx;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * What {@code haproxy.cfg} does with answers that real agents seldom give, in this machine's
+ * HAProxy and in that of Debian 13.
+ */
+@Tag("timed")
+@ParameterizedClass
+@ValueSource(strings = {"/usr/sbin/haproxy", "/var/tmp/kumki-haproxy-new/haproxy"})
+class HaproxyRulesIT {
+
+    private static final String ENDED = "ended";
+
+    private final Path program;
+    private final Vertx vertx = Vertx.vertx();
+    private final MockMember a = new MockMember(vertx, "a");
+    private final MockMember b = new MockMember(vertx, "b");
+    private final List<Socket> sessions = new ArrayList<>();
+    private TestHaproxy haproxy;
+    @TempDir Path home;
+
+    HaproxyRulesIT(Path program) {
+        this.program = program;
+        b.primary = 200;
+    }
+
+    @AfterEach
+    void end() throws IOException {
+        for (Socket session : sessions) {
+            session.close();
+        }
+        if (haproxy != null) {
+            haproxy.close();
+        }
+        vertx.close().await();
+    }
+
+    @Test
+    void aSecondPrimaryGetsNoClientUntilTheFirstIsGone() throws IOException {
+        Socket session = start(UnaryOperator.identity());
+        a.primary = 200;
+        b.nextDelayMillis.set(2500);
+        b.awaitChecks(2);
+        for (int i = 0; i < 4; i++) {
+            assertThat(server(open(haproxy.writePort))).isEqualTo("b");
+        }
+        assertThat(server(session)).isEqualTo("b");
+
+        b.primary = MockMember.SILENT;
+        b.awaitChecks(1);
+        assertThat(server(open(haproxy.writePort))).isEqualTo("a");
+        b.primary = 200;
+        b.awaitChecks(2);
+        assertThat(server(session)).isEqualTo(ENDED);
+        assertThat(server(open(haproxy.writePort))).isEqualTo("a");
+    }
+
+    @Test
+    void aFailedCheckOrADrainMakesOnlyNewConnectionsWait() throws IOException {
+        Socket session = start(UnaryOperator.identity());
+        b.primary = MockMember.SILENT;
+        b.awaitChecks(2);
+        Socket waiting = open(haproxy.writePort);
+        b.primary = 404;
+        b.awaitChecks(2);
+        assertThat(server(session)).isEqualTo("b");
+        assertThat(b.lastQuery).matches("drain=2s&balancer=[^&]+-\\d+");
+
+        session.close();
+        Await.until(
+                "the report of the drain",
+                TestCluster.HEALTHY,
+                () -> b.lastQuery.endsWith("&drained=true"),
+                () -> b.lastQuery);
+        b.primary = 503;
+        a.primary = 200;
+        assertThat(server(waiting)).isEqualTo("a");
+    }
+
+    @Test
+    void aStandbyThatLagsKeepsItsSessionsWhileThePrimaryTakesNewReads() throws IOException {
+        a.replica = 200;
+        a.document = "{\"state\": \"running\", \"role\": \"replica\"}";
+        start(UnaryOperator.identity());
+        b.awaitChecks(1);
+        Socket report = open(haproxy.readPort);
+        assertThat(server(report)).isEqualTo("a");
+
+        a.replica = 503;
+        a.awaitChecks(8);
+        assertThat(server(open(haproxy.readPort))).isEqualTo("b");
+        assertThat(server(report)).isEqualTo("a");
+
+        a.replica = MockMember.SILENT;
+        awaitEnd(report);
+    }
+
+    @Test
+    void fullPortsMakeOnlyTheExtraClientsWait() throws IOException {
+        Socket session =
+                start(file ->
+                        TestHaproxy.changed(
+                                TestHaproxy.changed(
+                                        file, "maxconn 4000", "maxconn 10\n    backlog 100"),
+                                "maxconn 12300",
+                                "maxconn 35"));
+        for (int i = 0; i < 20; i++) {
+            open(haproxy.writePort);
+            open(haproxy.readPort);
+        }
+        Socket extra = open(haproxy.writePort);
+        b.awaitChecks(3);
+        assertThat(server(session)).isEqualTo("b");
+
+        for (Socket other : sessions.subList(0, sessions.indexOf(extra))) {
+            other.close();
+        }
+        assertThat(server(extra)).isEqualTo("b");
+    }
+
+    @Test
+    void noClientReachesAMemberWithoutAHealthCheck() throws IOException {
+        a.nextDelayMillis.set(700);
+        Socket session =
+                start(file ->
+                        TestHaproxy.changed(file, "hard-stop-after 30s", "hard-stop-after 100ms"));
+
+        haproxy.softStop();
+        awaitEnd(session);
+    }
+
+    /** Returns a session on the primary. */
+    private Socket start(UnaryOperator<String> edit) throws IOException {
+        haproxy = new TestHaproxy(program, home, List.of(a.target, b.target), edit);
+        Socket session = open(haproxy.writePort);
+        assertThat(server(session)).as(haproxy::log).isEqualTo("b");
+        return session;
+    }
+
+    private void awaitEnd(Socket session) {
+        Await.until(
+                "the session's end",
+                TestCluster.HEALTHY,
+                () -> server(session).equals(ENDED),
+                haproxy::log);
+    }
+
+    private Socket open(int port) throws IOException {
+        Socket session = new Socket(InetAddress.getLoopbackAddress(), port);
+        sessions.add(session);
+        session.setSoTimeout((int) TestCluster.HEALTHY.toMillis());
+        return session;
+    }
+
+    private static String server(Socket session) throws IOException {
+        try {
+            session.getOutputStream().write('?');
+            int name = session.getInputStream().read();
+            return name < 0 ? ENDED : Character.toString(name);
+        } catch (SocketException _) {
+            return ENDED;
+        }
+    }
+}

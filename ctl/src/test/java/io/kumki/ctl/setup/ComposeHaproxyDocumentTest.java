@@ -1,0 +1,96 @@
+package io.kumki.ctl.setup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Compose's files for HAProxy come from the same source as that of {@code init}. {@code make pages}
+ * writes them.
+ */
+class ComposeHaproxyDocumentTest {
+
+    private static final String GLOBAL =
+            """
+
+            # Docker's DNS: a node may be away when HAProxy starts, and come back with another address.
+            resolvers docker
+                nameserver dns 127.0.0.11:53
+                resolve_retries 3
+                timeout resolve 1s
+                timeout retry 1s
+                hold valid 1s
+                # The loss of a name ends even the connections that are just starting, so the checks must notice a dead node first.
+                hold nx 3s
+            """;
+
+    private static final String PAGES =
+            """
+
+            # For the container's health check, inside of it only.
+            frontend health
+                bind 127.0.0.1:7001
+                monitor-uri /
+                monitor fail unless { date(0,ms),sub(proc.led_at) lt 5000 }
+
+            listen statistics
+                bind :7000
+                stats enable
+                stats uri /
+                stats refresh 2s
+            """;
+
+    @Test
+    void theFileOfTheClusterIsUpToDate() throws IOException {
+        compare(
+                "haproxy.cfg",
+                file("ha.yml", services("node", 4))
+                        .with(
+                                "tls",
+                                ".if defined(AGENTS_CA)\n"
+                                        + HaproxyFile.tls("\"$AGENTS_CA\"")
+                                        + "\n.endif")
+                        .with(
+                                "pooled",
+                                "\n.if defined(POOLERS)"
+                                        + HaproxyFile.pooled(services("pooler", 3), ":5002")
+                                        + ".endif"));
+    }
+
+    @Test
+    void theFileForCitusIsUpToDate() throws IOException {
+        compare("haproxy-citus.cfg", file("citus.yml", services("coordinator", 2)));
+    }
+
+    private static Template file(String project, List<HaproxyFile.Target> members) {
+        return HaproxyFile.plain(members, ":5000", ":5001", "/dev/shm/haproxy")
+                .with(
+                        "heading",
+                        "# HAProxy for "
+                                + project
+                                + ". \"make pages\" writes this file from the template of \"kumkictl init\".")
+                .with("global", GLOBAL)
+                .with("resolver", " resolvers docker resolve-opts allow-dup-ip init-addr libc,none")
+                .with("lag", "?lag=${MAX_READ_LAG}");
+    }
+
+    private static List<HaproxyFile.Target> services(String name, int count) {
+        return IntStream.rangeClosed(1, count)
+                .mapToObj(number -> new HaproxyFile.Target(name + number, name + number))
+                .toList();
+    }
+
+    private static void compare(String name, Template template) throws IOException {
+        Path file = Path.of("../compose", name);
+        String text = template.text().replaceAll("\n{3,}", "\n\n") + PAGES;
+        if (Boolean.getBoolean("kumki.write-files")) {
+            Files.writeString(file, text);
+        }
+        assertThat(file).as("run \"make pages\"").hasContent(text);
+    }
+}
