@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * The demonstration behind {@code make demo}: a cluster on loopback switches over under the clients
- * of its poolers, and is then followed line by line until Ctrl-C. With {@code --check} it kills the
+ * of its HAProxy, and is then followed line by line until Ctrl-C. With {@code --check} it kills the
  * primary, waits for the next one, looks for a row written before, and ends by itself.
  *
  * <p>Arguments: the distribution, the directory for data and logs, the command prefix that drops
@@ -25,11 +25,11 @@ public class Demo {
     private static final Duration FAILOVER_LIMIT = Duration.ofSeconds(60);
 
     private final LocalCluster cluster;
-    private final PoolerDemo poolers;
+    private final DemoClients clients;
 
     private Demo(LocalCluster cluster) {
         this.cluster = cluster;
-        this.poolers = new PoolerDemo(cluster);
+        this.clients = new DemoClients(cluster);
     }
 
     public static void main(String[] args) throws Exception {
@@ -55,7 +55,8 @@ public class Demo {
 
     private void end() {
         say("ending everything that was started");
-        poolers.endAfter(cluster::close);
+        clients.end();
+        cluster.close();
     }
 
     private void start() throws IOException, SQLException {
@@ -64,18 +65,17 @@ public class Demo {
         long begun = System.nanoTime();
         cluster.start();
         say("healthy after " + millisSince(begun) + " ms");
-        poolers.start();
+        clients.start();
         switchOver();
         useFastFailover();
         kumkictl(ProcessBuilder.Redirect.INHERIT, "list");
+        System.out.println();
+        clients.printAddresses();
         System.out.println();
         for (LocalCluster.Node node : cluster.nodes) {
             System.out.printf(
                     "  %s  REST %s/patroni   postgresql://postgres:%s@127.0.0.1:%d/postgres%n",
                     node.name(), node.rest(), LocalCluster.PASSWORD, node.pgPort());
-            System.out.printf(
-                    "      its pooler leads to the primary:     postgresql://app:%s@%s%n",
-                    LocalCluster.PASSWORD, poolers.address(node));
         }
         System.out.println();
         LocalCluster.Node leader = cluster.leader().orElseThrow();
@@ -113,7 +113,7 @@ public class Demo {
 
     private void switchOver() throws IOException {
         LocalCluster.Node old = cluster.leader().orElseThrow();
-        say(poolers.counter());
+        say(clients.counter());
         say("switching over from " + old.name() + " while three clients write ...");
         kumkictl(ProcessBuilder.Redirect.DISCARD, "switchover", "--force");
         cluster.await(
@@ -122,9 +122,9 @@ public class Demo {
                 () ->
                         cluster.leader().filter(node -> !node.equals(old)).isPresent()
                                 && cluster.healthy());
-        poolers.awaitMoreStatements();
-        say(poolers.counter());
-        if (poolers.errors() > 0) {
+        clients.awaitMoreRequests();
+        say(clients.counter());
+        if (clients.errors() > 0) {
             throw new IllegalStateException("clients saw errors during the switchover");
         }
     }
@@ -167,7 +167,7 @@ public class Demo {
                 }
             }
             if (!now.equals(before)) {
-                say(poolers.counter());
+                say(clients.counter());
             }
             before = now;
         }

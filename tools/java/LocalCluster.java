@@ -393,7 +393,7 @@ final class LocalCluster implements AutoCloseable {
     private static final int FIRST_EPHEMERAL_PORT = 32_768;
 
     /** The preferred port if it is free, else the next free one. */
-    private static int port(int preferred) {
+    static int port(int preferred) {
         for (int candidate = preferred; candidate < FIRST_EPHEMERAL_PORT; candidate++) {
             try (var _ = new ServerSocket(candidate, 1, InetAddress.getLoopbackAddress())) {
                 if (OFFERED.add(candidate)) {

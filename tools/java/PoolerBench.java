@@ -88,8 +88,8 @@ public class PoolerBench {
             cluster.await(
                     "pooler of " + node.name(),
                     LocalCluster.HEALTHY_LIMIT,
-                    () -> PoolerDemo.runs(cluster, node));
-            poolers.addAll(PoolerDemo.processes(cluster));
+                    () -> runs(cluster, node));
+            poolers.addAll(processes(cluster));
         }
         run(
                 DIRECT,
@@ -101,6 +101,19 @@ public class PoolerBench {
                         + "'; GRANT ALL ON SCHEMA public TO app");
         // so that neither the disk nor the standbys count
         run(DIRECT, "pgbench", "-iq", "--unlogged-tables");
+    }
+
+    private static List<ProcessHandle> processes(LocalCluster cluster) {
+        return cluster.nodes.stream()
+                .flatMap(node -> node.agent().get().children())
+                .filter(child -> child.info().commandLine().orElse("").endsWith("pgbouncer.ini"))
+                .toList();
+    }
+
+    private static boolean runs(LocalCluster cluster, LocalCluster.Node node) {
+        return cluster.get(node.rest() + "/patroni")
+                .filter(status -> status.at("/pooler/primary/state").asText().equals("running"))
+                .isPresent();
     }
 
     private void measure() throws Exception {
