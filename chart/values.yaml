@@ -132,6 +132,7 @@ etcd:
   podAnnotations: {}
   priorityClassName: ""
 
+# With transaction pooling, some frameworks lose commits or settings without an error. Read docs/tasks/pooler.md first.
 pgbouncer:
   enabled: false
   poolMode: transaction
