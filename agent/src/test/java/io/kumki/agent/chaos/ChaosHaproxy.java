@@ -30,7 +30,11 @@ final class ChaosHaproxy implements AutoCloseable {
                                 members, address + ":" + FIRST, address + ":5001", file.toString())
                         .with("pooled", HaproxyFile.pooled(members, address + ":" + POOLED))
                         .text());
-        process = new ProcessBuilder("haproxy", "-db", "-f", file.toString()).inheritIO().start();
+        process =
+                new ProcessBuilder("haproxy", "-db", "-f", file.toString())
+                        .redirectErrorStream(true)
+                        .redirectOutput(file.resolveSibling("haproxy.log").toFile())
+                        .start();
     }
 
     Client libpq(int port) {

@@ -36,8 +36,8 @@ public final class HaproxyFile {
         return file.with("write", write)
                 .with("read", read)
                 .with("sockets", sockets)
-                .with("servers", servers(members, Target::server))
-                .with("agents", servers(members, Target::agent));
+                .with("servers", servers(members, Target::server, ""))
+                .with("agents", servers(members, Target::agent, " tcp-ut 1s"));
     }
 
     /** The text for the place {@code pooled}. */
@@ -45,7 +45,7 @@ public final class HaproxyFile {
         return "\n"
                 + new Template("haproxy-pooled.cfg")
                         .with("bind", bind)
-                        .with("servers", servers(members, Target::pooler))
+                        .with("servers", servers(members, Target::pooler, ""))
                         .text();
     }
 
@@ -87,7 +87,8 @@ public final class HaproxyFile {
                 .text();
     }
 
-    private static String servers(List<Target> members, ToIntFunction<Target> port) {
+    private static String servers(
+            List<Target> members, ToIntFunction<Target> port, String options) {
         return members.stream()
                 .map(member ->
                         "    server "
@@ -95,7 +96,8 @@ public final class HaproxyFile {
                                 + " "
                                 + member.host()
                                 + ":"
-                                + port.applyAsInt(member))
+                                + port.applyAsInt(member)
+                                + options)
                 .collect(Collectors.joining("\n"));
     }
 }

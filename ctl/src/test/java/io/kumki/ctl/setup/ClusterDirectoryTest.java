@@ -88,6 +88,23 @@ class ClusterDirectoryTest {
     }
 
     @Test
+    void fullPortsLeaveRoomForTheChecks() throws Exception {
+        place.init();
+
+        List<Integer> limits =
+                Files.readAllLines(place.directory().resolve("clients/haproxy.cfg")).stream()
+                        .filter(line -> line.startsWith("    maxconn "))
+                        .map(line -> Integer.valueOf(line.strip().substring("maxconn ".length())))
+                        .toList();
+
+        // all of HAProxy, ports 5000 and 5001 each, port 5002, and each of three listeners for the
+        // checks
+        assertThat(limits).hasSize(4);
+        assertThat(limits.getFirst())
+                .isGreaterThan(2 * limits.get(1) + limits.get(2) + 3 * limits.get(3));
+    }
+
+    @Test
     void theLimitOfTheLagIsCheckedAndOutlastsChanges() {
         String init = "init shop pg-1=10.0.0.1 --no-backups --max-read-lag ";
         assertThat(place.run(init + "16mb").err())
