@@ -98,7 +98,8 @@ class HaproxyRulesIT {
     @Test
     void aStandbyThatLagsKeepsItsSessionsWhileThePrimaryTakesNewReads() throws IOException {
         a.replica = 200;
-        a.document = "{\"state\": \"running\", \"role\": \"replica\"}";
+        // without a limit, even a standby that is cut off gets readers
+        a.document = "{\"state\": \"running\", \"role\": \"replica\", \"cluster_unlocked\": true}";
         start(UnaryOperator.identity());
         b.awaitChecks(1);
         Socket report = open(haproxy.readPort);
@@ -111,6 +112,23 @@ class HaproxyRulesIT {
 
         a.replica = MockMember.SILENT;
         awaitEnd(report);
+    }
+
+    @Test
+    void aLimitOfTheLagExcludesAStandbyThatIsCutOffFromARunningPrimary() throws IOException {
+        a.replica = 200;
+        a.document = "{\"cluster_unlocked\": true, \"replication_state\": \"streaming\"}";
+        start(file -> TestHaproxy.changed(file, "\"/replica\"", "\"/replica?lag=1MB\""));
+        a.awaitChecks(4);
+        assertThat(server(open(haproxy.readPort))).isEqualTo("a");
+
+        a.document = "{\"cluster_unlocked\": true}";
+        awaitReadsFrom("b");
+
+        // in a failover, no standby streams or sees a leader
+        b.primary = 503;
+        a.awaitChecks(12);
+        assertThat(server(open(haproxy.readPort))).isEqualTo("a");
     }
 
     @Test
@@ -153,6 +171,14 @@ class HaproxyRulesIT {
         Socket session = open(haproxy.writePort);
         assertThat(server(session)).as(haproxy::log).isEqualTo("b");
         return session;
+    }
+
+    private void awaitReadsFrom(String member) {
+        Await.until(
+                "reads from " + member,
+                TestCluster.HEALTHY,
+                () -> server(open(haproxy.readPort)).equals(member),
+                haproxy::log);
     }
 
     private void awaitEnd(Socket session) {

@@ -26,7 +26,9 @@ public enum Syntax {
     PATH(
             "(/(?!\\.\\.?(/|$))[\\w.@+-]{1,255}){1,40}/?",
             "an absolute path of letters, digits and . _ - + @"),
-    SIZE("[1-9]\\d{0,5}(kB|MB|GB)", "a whole number with the unit kB, MB or GB, such as 16MB"),
+    SIZE(
+            "[1-9]\\d{0,8}(kB|MB|GB)",
+            "a whole number from 1 to 999999999 with the unit kB, MB or GB, such as 16MB"),
     ID("[A-Za-z0-9]{32}", "the 32 letters and digits that kumkictl init wrote"),
     TIME(
             "\\d{4}-\\d\\d-\\d\\d[ T]\\d\\d:\\d\\d(:\\d\\d(\\.\\d{1,6})?)?(Z|[+-]\\d\\d(:\\d\\d)?)",
