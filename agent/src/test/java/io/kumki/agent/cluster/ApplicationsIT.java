@@ -256,6 +256,10 @@ class ApplicationsIT {
                 what,
                 cell("%.0f", results, sample -> sample.errors().size()),
                 cell("%.1f", results, Sample::pauseSeconds));
+        results.stream()
+                .flatMap(sample -> sample.errors().stream())
+                .distinct()
+                .forEach(error -> System.out.println("  " + error));
         int allowed = client.pool() == Pool.NONE && !event.equals(KILL) ? 0 : client.connections();
         results.forEach(sample ->
                 softly.assertThat(sample.errors()).as(what).hasSizeLessThanOrEqualTo(allowed));
