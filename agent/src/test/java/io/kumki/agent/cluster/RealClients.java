@@ -16,8 +16,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The clients of a whole scenario: five pooled writers, two frameworks, a logical consumer and
- * pg_dump.
+ * The clients of a whole scenario: five pooled writers, a logical consumer, pg_dump, and two
+ * frameworks if the scenario adds them.
  */
 final class RealClients implements AutoCloseable {
 
@@ -51,6 +51,11 @@ final class RealClients implements AutoCloseable {
         writers.add(ClientWriter.python("psycopg", "psycopg_b", oneAddress));
         writers.add(ClientWriter.python("asyncpg", "asyncpg", ports));
         writers.add(ClientWriter.node(ports.reversed()));
+    }
+
+    /** Adds Django and PHP on HAProxy's port 5000, after {@link #start}. */
+    void addFrameworks(TestNode primary) throws IOException, SQLException {
+        Framework.createTables(primary);
         for (Framework framework : List.of(Framework.DJANGO, Framework.PHP)) {
             applications.start(
                     framework.name(), framework.command(haproxy.writePort, "write", "1"));
@@ -165,7 +170,9 @@ final class RealClients implements AutoCloseable {
             assertThat(writer.lines("wrong")).as("wrong results of " + writer.name).isEmpty();
         }
         assertHas(primary, "app", committed());
-        applications.assertIntact(primary, 2);
+        if (!applications.writers.isEmpty()) {
+            applications.assertIntact(primary, 2);
+        }
     }
 
     void assertNoErrors() {

@@ -110,8 +110,8 @@ class RealClientsIT {
                 0,
                 "edit-config --force -s slots.feed.type=logical -s slots.feed.database=app -s slots.feed.plugin=test_decoding");
         clients.awaitSlots();
-        Framework.createTables(leader());
         clients.start();
+        clients.addFrameworks(leader());
         assertNoClientNoticed();
     }
 
