@@ -28,7 +28,9 @@ class EtcdRestoreIT {
             cluster.etcd.restore(backup);
             former.thawAgent();
 
-            cluster.awaitDecision(former, "recovery.not-synchronous-gives-up-lead");
+            // If the freeze caught a request to etcd, the agent first finds etcd silent, and starts
+            // a standby. Then the leader's rule decides, and otherwise that of a stopped server.
+            cluster.awaitDecision(former, ".not-synchronous-gives-up-lead");
             // the successor began the later timeline, so it needs no operator
             cluster.awaitHealthy();
             assertThat(cluster.leader()).isSameAs(successor);

@@ -126,8 +126,14 @@ class RejoinIT {
             for (TestServer standby : java.util.List.of(b, c)) {
                 cloned(standby, a);
                 standby.follow(a).start();
-                awaitSame(a, standby);
             }
+            // only a standby that streams gets the last checkpoint of the stop
+            Poll.until(
+                    "two standbys that stream",
+                    () ->
+                            a.ask(
+                                    "SELECT count(*) FROM pg_stat_replication WHERE state = 'streaming'"),
+                    "2"::equals);
             a.stop("fast");
             b.promote();
             c.promote();
