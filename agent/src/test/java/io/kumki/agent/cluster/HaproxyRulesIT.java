@@ -137,8 +137,8 @@ class HaproxyRulesIT {
                 start(file ->
                         TestHaproxy.changed(
                                 TestHaproxy.changed(
-                                        file, "maxconn 2500", "maxconn 10\n    backlog 100"),
-                                "maxconn 9300",
+                                        file, "maxconn 4000", "maxconn 10\n    backlog 100"),
+                                "maxconn 12300",
                                 "maxconn 35"));
         for (int i = 0; i < 20; i++) {
             open(haproxy.writePort);

@@ -97,11 +97,10 @@ class ClusterDirectoryTest {
                         .map(line -> Integer.valueOf(line.strip().substring("maxconn ".length())))
                         .toList();
 
-        // all of HAProxy, ports 5000 and 5001 each, port 5002, and each of three listeners for the
-        // checks
-        assertThat(limits).hasSize(4);
-        assertThat(limits.getFirst())
-                .isGreaterThan(2 * limits.get(1) + limits.get(2) + 3 * limits.get(3));
+        // all of HAProxy, each of three ports, and each of three listeners for the checks
+        assertThat(limits).hasSize(3);
+        assertThat(limits.get(1)).as("what one port takes in 0.6.0").isGreaterThanOrEqualTo(4000);
+        assertThat(limits.getFirst()).isGreaterThan(3 * limits.get(1) + 3 * limits.get(2));
     }
 
     @Test
