@@ -28,8 +28,8 @@ class EtcdRestoreIT {
             cluster.etcd.restore(backup);
             former.thawAgent();
 
-            // If the freeze caught a request to etcd, the agent first finds etcd silent, and starts
-            // a standby. Then the leader's rule decides, and otherwise that of a stopped server.
+            // The rule's name begins with "recovery" while the server is stopped. It begins with
+            // "leader" if the agent has first found etcd silent, and has started a standby.
             cluster.awaitDecision(former, ".not-synchronous-gives-up-lead");
             // the successor began the later timeline, so it needs no operator
             cluster.awaitHealthy();
