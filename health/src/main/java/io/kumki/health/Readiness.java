@@ -42,8 +42,7 @@ public enum Readiness {
         }
         List<Report> standbys =
                 reports.stream()
-                        .filter(report ->
-                                !report.leads(view) && only.map(report.name()::equals).orElse(true))
+                        .filter(report -> !report.leads(view) && includesStandby(report, only))
                         .toList();
         if (this == streaming && standbys.isEmpty()) {
             return Optional.of(
@@ -79,6 +78,22 @@ public enum Readiness {
                 : Optional.empty();
     }
 
+    /**
+     * Like {@link #obstacle}, but the members' keys must also show that their servers run. A member
+     * says so before it updates its key, and a script's next command reads the keys.
+     */
+    public Optional<String> obstacleToNextCommand(
+            ClusterView view, List<Report> reports, Optional<String> only) {
+        Optional<String> unpublished =
+                reports.stream()
+                        .filter(report -> report.leads(view) || includesStandby(report, only))
+                        .filter(Report::isAheadOfItsKey)
+                        .findFirst()
+                        .map(report ->
+                                report.name() + " runs, but hasn't written that to its key yet");
+        return obstacle(view, reports, only).or(() -> unpublished);
+    }
+
     /** Names the source if a standby leader should stream from it, and reports that it doesn't. */
     public static Optional<String> cutOffFromSource(ClusterView view, Report leader) {
         boolean reportsState =
@@ -89,6 +104,10 @@ public enum Readiness {
                 .filter(_ -> reportsState && leader.running() && !leader.streams(List.of()))
                 .map(source ->
                         "the standby leader " + leader.name() + " isn't streaming from " + source);
+    }
+
+    private boolean includesStandby(Report standby, Optional<String> only) {
+        return this != leader && only.map(standby.name()::equals).orElse(true);
     }
 
     private static boolean lacksSyncStandby(ClusterView view, List<Report> standbys) {

@@ -80,6 +80,11 @@ public record Report(
         return running() && status.path("xlog").has("location");
     }
 
+    /** Whether its server runs, while its key still shows an earlier state or role. */
+    boolean isAheadOfItsKey() {
+        return running() && !(member.status().running() && member.status().primary() == primary());
+    }
+
     /** 0 if unknown. */
     public int timeline() {
         return status.path("timeline").asInt();

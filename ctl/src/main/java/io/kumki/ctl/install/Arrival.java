@@ -235,7 +235,7 @@ public final class Arrival {
         }
         return view.member(new MemberName(name)).isEmpty()
                 ? Optional.of(name + " isn't a member")
-                : Readiness.healthy.obstacle(
+                : Readiness.healthy.obstacleToNextCommand(
                         view, Reports.of(session, view.members().values()), Optional.of(name));
     }
 

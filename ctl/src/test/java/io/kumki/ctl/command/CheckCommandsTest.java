@@ -10,6 +10,8 @@ import io.kumki.ctl.Views;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import java.io.IOException;
 import java.time.Duration;
@@ -19,6 +21,8 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * The output of {@code rehearse}, {@code doctor}, {@code wait} and {@code events}, for a leader
@@ -132,6 +136,9 @@ class CheckCommandsTest {
     @Test
     void a_standby_cluster_without_its_source_is_not_healthy() {
         views.config(Map.of("standby_cluster", Map.of("host", "source")));
+        views.status(
+                "postgresql0",
+                Member.Status.of(ServerState.RUNNING, ServerRole.STANDBY_LEADER, "4.1.4"));
         standby(0, 0, "");
         assertThat(run("wait --timeout 0").exitCode()).isZero();
         reports(0, "'xlog': {'replayed_location': " + END + "}");
@@ -417,6 +424,37 @@ class CheckCommandsTest {
         apis.getFirst().close();
         assertThat(run("wait --for leader --timeout 0").err())
                 .contains("the leader postgresql0 isn't ready (unreachable");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "postgresql0, starting, primary, wait --for leader",
+        "postgresql0, running, replica, wait --for leader",
+        "postgresql0, starting, primary, wait -m postgresql1",
+        "postgresql2, starting, replica, wait"
+    })
+    void wait_returns_only_when_the_keys_show_what_the_members_say(
+            String member, String state, String role, String command) {
+        views.status(
+                member, Member.Status.of(new ServerState(state), new ServerRole(role), "4.1.4"));
+        assertThat(run(command + " --timeout 0"))
+                .isEqualTo(
+                        new Result(
+                                1,
+                                "",
+                                "Error: timed out after 0 s: "
+                                        + member
+                                        + " runs, but hasn't written that to its key yet\n"));
+    }
+
+    @Test
+    void wait_ignores_the_late_key_of_a_standby_that_it_was_not_asked_about() {
+        views.status(
+                "postgresql2", Member.Status.of(ServerState.STARTING, ServerRole.REPLICA, "4.1.4"));
+        assertThat(run("wait --for leader --timeout 0").out())
+                .isEqualTo("Cluster batman has a leader\n");
+        assertThat(run("wait -m postgresql1 --timeout 0").out())
+                .isEqualTo("postgresql1 is healthy\n");
     }
 
     @Test

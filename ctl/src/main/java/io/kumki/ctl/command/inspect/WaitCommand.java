@@ -126,7 +126,7 @@ public final class WaitCommand extends ClusterCommand {
                                     ? view.leaderMember().stream().toList()
                                     : view.members().values());
             Optional<String> missing =
-                    condition.obstacle(view, reports, Optional.ofNullable(member));
+                    condition.obstacleToNextCommand(view, reports, Optional.ofNullable(member));
             if (missing.isPresent()) {
                 return missing.map(
                         text -> cluster.allGroups() ? "group " + group + ": " + text : text);
