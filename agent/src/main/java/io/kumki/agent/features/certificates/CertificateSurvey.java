@@ -35,9 +35,9 @@ final class CertificateSurvey {
     private final Set<CertificateUse> outdated = new HashSet<>();
 
     /**
-     * @param settled whether the programs have had time to take changed files
+     * @param settled whether the programs have had time to start, and to take changed files
      */
-    CertificateReport look(TlsSetup setup, boolean settled) {
+    CertificateReport look(TlsSetup setup, boolean serverRuns, boolean settled) {
         problems.clear();
         outdated.clear();
         identities.clear();
@@ -45,6 +45,9 @@ final class CertificateSurvey {
         served.keySet().retainAll(setup.ports());
         setup.files().forEach(this::read);
         setup.ports().forEach(port -> ask(port, settled));
+        if (!serverRuns || !settled) {
+            problems.removeIf(CertificateSurvey::mayStillOpen);
+        }
         List<CertificateInUse> found = new ArrayList<>();
         served.forEach((port, chain) ->
                 found.add(CertificateInUse.ofChain(port.use(), port.address().toString(), chain)));
@@ -61,6 +64,16 @@ final class CertificateSurvey {
         found.sort(
                 Comparator.comparing(CertificateInUse::use).thenComparing(CertificateInUse::where));
         return new CertificateReport(found.stream().distinct().toList(), problems);
+    }
+
+    /**
+     * The agent opens these ports after its first look, and a report stays until the next look. The
+     * certificates in their files count meanwhile.
+     */
+    private static boolean mayStillOpen(CertificateReport.Problem problem) {
+        return problem.kind() == CertificateReport.Kind.UNREACHABLE
+                && (problem.use() == CertificateUse.POSTGRES
+                        || problem.use() == CertificateUse.POOLER);
     }
 
     /**

@@ -151,7 +151,7 @@ public final class CertificateWatch implements Companion {
 
     private void look(TlsSetup setup, Inputs in, Instant now) {
         looksLeft = Math.max(0, looksLeft - 1);
-        CertificateReport seen = survey.look(setup, looksLeft == 0);
+        CertificateReport seen = survey.look(setup, in.serverRuns(), looksLeft == 0);
         // files in the data directory may still have to be copied
         String data = in.postgres().files().dataDir() + "/";
         report =
