@@ -46,7 +46,7 @@ final class CertificateSurvey {
         setup.files().forEach(this::read);
         setup.ports().forEach(port -> ask(port, settled));
         if (!serverRuns || !settled) {
-            problems.removeIf(CertificateSurvey::mayStillOpen);
+            problems.removeIf(CertificateSurvey::mayOpenLater);
         }
         List<CertificateInUse> found = new ArrayList<>();
         served.forEach((port, chain) ->
@@ -67,10 +67,10 @@ final class CertificateSurvey {
     }
 
     /**
-     * The agent opens these ports after its first look, and a report stays until the next look. The
-     * certificates in their files count meanwhile.
+     * PostgreSQL and the pooler can start after the agent's first look. Until they listen, the
+     * report has the certificates from their files.
      */
-    private static boolean mayStillOpen(CertificateReport.Problem problem) {
+    private static boolean mayOpenLater(CertificateReport.Problem problem) {
         return problem.kind() == CertificateReport.Kind.UNREACHABLE
                 && (problem.use() == CertificateUse.POSTGRES
                         || problem.use() == CertificateUse.POOLER);
