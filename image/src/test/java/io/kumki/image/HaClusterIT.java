@@ -150,6 +150,7 @@ class HaClusterIT {
                                                 cluster.container(node)))
                                 .isEqualTo("yes"));
         assertThat(type("./replace-image")).doesNotContain("replacing");
+        statisticsShowTheRoles();
 
         assertThat(type("docker compose up -d"))
                 .containsPattern("pooler1.*Recreated")
@@ -190,6 +191,29 @@ class HaClusterIT {
                 () -> type(prometheus + "'query?query=sum(up)'").contains("\"3\""),
                 () -> type(prometheus + "targets"));
         assertThat(type(prometheus + "rules")).contains("KumkiWouldNotSurviveSiteLoss");
+    }
+
+    private void statisticsShowTheRoles() {
+        String leader = leader();
+        List<String> standbys = NODES.stream().filter(node -> !node.equals(leader)).toList();
+        Await.until(
+                "the roles in HAProxy's statistics",
+                LIMIT,
+                () ->
+                        serversUp("leader").equals(List.of(leader))
+                                && serversUp("standbys").equals(standbys),
+                () -> serversUp("leader") + " and " + serversUp("standbys"));
+    }
+
+    /** From HAProxy's statistics, where the 18th field is a server's state. */
+    private List<String> serversUp(String backend) {
+        return type("curl -sS 'http://127.0.0.1:" + cluster.port("haproxy", 7000) + "/;csv'")
+                .lines()
+                .filter(line -> line.startsWith(backend + ",node"))
+                .map(line -> line.split(",", -1))
+                .filter(fields -> fields[17].startsWith("UP"))
+                .map(fields -> fields[1])
+                .toList();
     }
 
     private void doctorFindsDjangoOnThePooler() {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -45,11 +46,22 @@ class ComposeHaproxyDocumentTest {
                 stats refresh 2s
             """;
 
+    private static final String MIRROR =
+            """
+
+            # For monitoring only. It has the states of "%2$s" without the backup server, so it counts as down when no member is fit.
+            backend %1$s
+                option httpchk
+                http-check disable-on-404
+            """;
+
     @Test
     void theFileOfTheClusterIsUpToDate() throws IOException {
+        List<HaproxyFile.Target> members = services("node", 4);
         compare(
                 "haproxy.cfg",
-                file("ha.yml", services("node", 4))
+                members,
+                file("ha.yml", members)
                         .with(
                                 "tls",
                                 ".if defined(AGENTS_CA)\n"
@@ -64,7 +76,8 @@ class ComposeHaproxyDocumentTest {
 
     @Test
     void theFileForCitusIsUpToDate() throws IOException {
-        compare("haproxy-citus.cfg", file("citus.yml", services("coordinator", 2)));
+        List<HaproxyFile.Target> members = services("coordinator", 2);
+        compare("haproxy-citus.cfg", members, file("citus.yml", members));
     }
 
     private static Template file(String project, List<HaproxyFile.Target> members) {
@@ -85,9 +98,23 @@ class ComposeHaproxyDocumentTest {
                 .toList();
     }
 
-    private static void compare(String name, Template template) throws IOException {
+    private static String mirror(String name, String original, List<HaproxyFile.Target> members) {
+        return MIRROR.formatted(name, original)
+                + members.stream()
+                        .map(member ->
+                                "    server %1$s 127.0.0.1:1 track %2$s/%1$s\n"
+                                        .formatted(member.name(), original))
+                        .collect(Collectors.joining());
+    }
+
+    private static void compare(String name, List<HaproxyFile.Target> members, Template template)
+            throws IOException {
         Path file = Path.of("../compose", name);
-        String text = template.text().replaceAll("\n{3,}", "\n\n") + PAGES;
+        String text =
+                template.text().replaceAll("\n{3,}", "\n\n")
+                        + mirror("leader", "write", members)
+                        + mirror("standbys", "read", members)
+                        + PAGES;
         if (Boolean.getBoolean("kumki.write-files")) {
             Files.writeString(file, text);
         }
