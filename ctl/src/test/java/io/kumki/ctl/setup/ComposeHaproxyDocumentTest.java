@@ -46,15 +46,6 @@ class ComposeHaproxyDocumentTest {
                 stats refresh 2s
             """;
 
-    private static final String MIRROR =
-            """
-
-            # For monitoring only. It has the states of "%2$s" without the backup server, so it counts as down when no member is fit.
-            backend %1$s
-                option httpchk
-                http-check disable-on-404
-            """;
-
     @Test
     void theFileOfTheClusterIsUpToDate() throws IOException {
         List<HaproxyFile.Target> members = services("node", 4);
@@ -99,7 +90,16 @@ class ComposeHaproxyDocumentTest {
     }
 
     private static String mirror(String name, String original, List<HaproxyFile.Target> members) {
-        return MIRROR.formatted(name, original)
+        String heading =
+                """
+
+                # For monitoring only. It has the states of "%2$s" without the backup server, so it counts as down when no member is fit.
+                backend %1$s
+                    option httpchk
+                    http-check disable-on-404
+                """
+                        .formatted(name, original);
+        return heading
                 + members.stream()
                         .map(member ->
                                 "    server %1$s 127.0.0.1:1 track %2$s/%1$s\n"
