@@ -73,6 +73,7 @@ final class AgentParts {
     private ClientSSLOptions peerTls;
 
     private final Vertx vertx;
+    private final ClusterClaim.Owner owner;
 
     /**
      * @throws RefusedConfigException if the configuration or the machine can't be used
@@ -92,7 +93,11 @@ final class AgentParts {
             StartChecks.requireCitus(configuration.postgres());
         }
         this.volume = StartChecks.lockVolume(configuration.postgres().files().dataDir());
-        if (!node.standalone() && new ClusterClaim(configuration.postgres()).check()) {
+        this.owner =
+                node.standalone()
+                        ? new ClusterClaim.Owner.ThisCluster()
+                        : new ClusterClaim(configuration.postgres(), node.copyOf()).check();
+        if (owner instanceof ClusterClaim.Owner.NoCluster) {
             configuration.dataIsNewToClusters();
         }
         Optional<ImageDuties> image = prepareImage();
@@ -141,7 +146,8 @@ final class AgentParts {
     }
 
     JoinCheck.Parts ofJoinCheck() {
-        return new JoinCheck.Parts(this::node, () -> peerTls, configuration, store, server, clock);
+        return new JoinCheck.Parts(
+                this::node, () -> peerTls, configuration, owner, store, server, clock);
     }
 
     /**

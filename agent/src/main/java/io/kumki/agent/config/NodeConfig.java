@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param scope the cluster's name
  * @param namespace path prefix in the store, without slashes around it
+ * @param copyOf the scope of a cluster whose data may start here as a new cluster
  * @param site its zone or data centre
  * @param tags those that are published
  * @param threadPoolSize parallel requests to other members
@@ -26,6 +27,7 @@ public record NodeConfig(
         String scope,
         String namespace,
         String name,
+        Optional<String> copyOf,
         Optional<Site> site,
         LogSettings log,
         RestConfig rest,
@@ -50,6 +52,7 @@ public record NodeConfig(
             String scope,
             String namespace,
             String name,
+            Optional<String> copyOf,
             Optional<Site> site,
             LogSettings log,
             RestConfig rest,
@@ -77,6 +80,7 @@ public record NodeConfig(
         this.scope = scope;
         this.namespace = namespace;
         this.name = name;
+        this.copyOf = copyOf;
         this.site = site;
         this.log = log;
         this.rest = rest;

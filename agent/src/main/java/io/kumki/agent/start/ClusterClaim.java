@@ -13,45 +13,54 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * Keeps data from starting under another scope or namespace. It would find no leader there, and
- * become a second primary. Calls block.
+ * Finds the cluster to which the data belongs. Under another scope or namespace it could find no
+ * leader, and become a second primary. Calls block.
  *
- * <p>The generated {@code postgresql.conf} names the cluster, also if Patroni or an earlier release
- * wrote it. Only they don't record the namespace.
+ * <p>The generated {@code postgresql.conf} names the cluster. Files from Patroni, or from before
+ * 0.6.0, lack the namespace, so only their scope is compared.
+ *
+ * @param copyOf the scope of which the operator calls the data a copy
  */
-public record ClusterClaim(PostgresConfig postgres) {
+public record ClusterClaim(PostgresConfig postgres, Optional<String> copyOf) {
 
-    private static final String SCOPE = "cluster_name";
+    static final String SCOPE = "cluster_name";
+
+    /** Whose data it is. */
+    public sealed interface Owner {
+        /** Also if there is no data, or only a base backup that has never run. */
+        record ThisCluster() implements Owner {}
+
+        /** As in an adoption or a rename, and for a copy that begins its own cluster. */
+        record NoCluster() implements Owner {}
+
+        /** {@link JoinCheck} decides whether it may start. */
+        record OtherCluster(ForeignData data) implements Owner {}
+    }
 
     /**
      * Call it before anything writes to the data directory.
      *
-     * @return whether the data belongs to no cluster yet, as in an adoption or a rename
-     * @throws RefusedConfigException if it belongs to another one
+     * @throws RefusedConfigException if a copy would archive where its source does
      */
-    public boolean check() throws RefusedConfigException {
+    public Owner check() throws RefusedConfigException {
         try {
             if (Files.notExists(inData("PG_VERSION"))) {
-                return false;
+                return new Owner.ThisCluster();
             }
             if (!Files.isRegularFile(file()) || !GeneratedConf.isGenerated(file())) {
-                return Files.notExists(inData(DynamicConfigCache.FILE));
+                return Files.notExists(inData(DynamicConfigCache.FILE))
+                        ? new Owner.NoCluster()
+                        : new Owner.ThisCluster();
             }
             if (Files.exists(inData(KumkiFile.SINGLE.text()))) {
                 release();
-                return true;
+                return new Owner.NoCluster();
             }
-            if (!isUnusedCopy()) {
-                Map<String, String> recorded = GeneratedConf.read(file());
-                String scope = recorded.get(SCOPE);
-                if (scope == null) {
-                    return true;
-                }
-                compare(scope, recorded);
-            }
-            return false;
+            return isUnusedCopy() ? new Owner.ThisCluster() : owner(GeneratedConf.read(file()));
         } catch (IOException e) {
             throw new RefusedConfigException(
                     "can't check which cluster this data belongs to: " + e);
@@ -69,22 +78,37 @@ public record ClusterClaim(PostgresConfig postgres) {
                 || UnfinishedMarker.read(dataDir).isPresent();
     }
 
-    private void compare(String scope, Map<String, String> recorded) throws RefusedConfigException {
-        String wanted = postgres.parameters().getOrDefault(PostgresConfig.NAMESPACE, "");
-        String namespace = recorded.getOrDefault(PostgresConfig.NAMESPACE, wanted);
-        if (!scope.equals(postgres.clusterName())) {
-            throw refusal("scope", "KUMKI_SCOPE", postgres.clusterName(), scope);
+    private Owner owner(Map<String, String> recorded) throws RefusedConfigException {
+        String scope = recorded.get(SCOPE);
+        if (scope == null) {
+            return new Owner.NoCluster();
         }
-        if (!namespace.equals(wanted)) {
-            throw refusal("namespace", "KUMKI_NAMESPACE", wanted, namespace);
+        Optional<ForeignData.Difference> difference = difference(scope, recorded);
+        if (difference.isEmpty()) {
+            return new Owner.ThisCluster();
         }
+        ForeignData data = new ForeignData(difference.get(), recorded, file());
+        if (!copyOf.equals(Optional.of(scope))) {
+            return new Owner.OtherCluster(data);
+        }
+        Optional<String> refusal = data.sharedArchive(postgres);
+        if (refusal.isPresent()) {
+            throw new RefusedConfigException(refusal.get());
+        }
+        return new Owner.NoCluster();
     }
 
-    private RefusedConfigException refusal(
-            String key, String variable, String configured, String recorded) {
-        return new RefusedConfigException(
-                "%1$s = %3$s, but this data belongs to a cluster with the %1$s %4$s, so it could become a second primary. Set %1$s or %2$s back to %4$s. To rename the cluster: stop all its members, the leader last. Delete the line %5$s from %6$s on each. With backups, set backup.stanza to the old scope, unless it is set. Then start the former leader first"
-                        .formatted(key, variable, configured, recorded, SCOPE, file()));
+    private Optional<ForeignData.Difference> difference(
+            String scope, Map<String, String> recorded) {
+        String wanted = postgres.parameters().getOrDefault(PostgresConfig.NAMESPACE, "");
+        String namespace = recorded.getOrDefault(PostgresConfig.NAMESPACE, wanted);
+        return Stream.of(
+                        new ForeignData.Difference(
+                                "scope", "KUMKI_SCOPE", postgres.clusterName(), scope),
+                        new ForeignData.Difference(
+                                "namespace", "KUMKI_NAMESPACE", wanted, namespace))
+                .filter(one -> !one.configured().equals(one.recorded()))
+                .findFirst();
     }
 
     /** A single server may join any cluster, even if its first start as a member is interrupted. */

@@ -1,6 +1,7 @@
 package io.kumki.agent.start;
 
 import io.kumki.agent.config.NodeConfig;
+import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.features.citus.GroupCheck;
 import io.kumki.agent.peers.NameCheck;
 import io.kumki.agent.postgres.PostgresServer;
@@ -42,6 +43,7 @@ public final class JoinCheck {
             Supplier<NodeConfig> node,
             Supplier<ClientSSLOptions> peerTls,
             AgentConfiguration configuration,
+            ClusterClaim.Owner owner,
             OperatorStore store,
             PostgresServer server,
             LoopClock clock) {}
@@ -62,7 +64,11 @@ public final class JoinCheck {
         parts.store()
                 .read()
                 .compose(view ->
-                        wrongGroup(view)
+                        foreignData(view)
+                                .compose(refusal ->
+                                        refusal.isPresent()
+                                                ? Future.succeededFuture(refusal)
+                                                : wrongGroup(view))
                                 .map(refusal ->
                                         refusal.or(() ->
                                                 StartChecks.joinRefusal(
@@ -88,6 +94,20 @@ public final class JoinCheck {
                                                     STORE_RETRY,
                                                     () -> reachStoreAgain(attempt + 1)));
                 });
+    }
+
+    private Future<Optional<String>> foreignData(ClusterView view) {
+        if (!(parts.owner() instanceof ClusterClaim.Owner.OtherCluster(ForeignData data))) {
+            return Future.succeededFuture(Optional.empty());
+        }
+        PostgresConfig postgres = parts.configuration().postgres();
+        return vertx.executeBlocking(() -> StartChecks.systemIdentifier(postgres))
+                .map(identifier ->
+                        data.refusal(
+                                view,
+                                parts.configuration().initialSettings(),
+                                postgres,
+                                identifier));
     }
 
     private Future<Optional<String>> wrongGroup(ClusterView view) {

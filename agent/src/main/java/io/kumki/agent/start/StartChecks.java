@@ -1,11 +1,9 @@
 package io.kumki.agent.start;
 
-import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.config.check.MisleadingPath;
-import io.kumki.agent.features.citus.CitusNode;
 import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.postgres.files.ControlFile;
@@ -118,12 +116,6 @@ public final class StartChecks {
             return Optional.of(
                     misleading.get() + ", and no cluster has this name. Remove the character");
         }
-        if (node.etcd().https()
-                && node.etcd().caFile().isEmpty()
-                && beginsNewCluster(cluster, node, postgres)) {
-            return Optional.of(
-                    "etcd3.cacert is missing, so etcd's certificate wouldn't be verified, and no new cluster is created. Set it to the file of the CA that signed that certificate");
-        }
         MemberName name = new MemberName(postgres.memberName());
         // a node with data may have the newest commits, so it is never refused
         return MisleadingPath.ofMember(node)
@@ -131,16 +123,6 @@ public final class StartChecks {
                 .map(finding -> finding + ", and this member has no data yet. Remove the character")
                 .or(() -> ClusterSize.refusal(cluster, name))
                 .filter(_ -> Files.notExists(postgres.files().dataDir().resolve("PG_VERSION")));
-    }
-
-    /** A recovery and a further Citus group continue a cluster, and keep its settings. */
-    private static boolean beginsNewCluster(
-            ClusterView cluster, NodeConfig node, PostgresConfig postgres) {
-        return cluster.initialize().isEmpty()
-                && cluster.members().isEmpty()
-                && Files.notExists(postgres.files().dataDir().resolve("PG_VERSION"))
-                && node.bootstrap().fromBackup().map(FromBackup::isClone).orElse(true)
-                && node.citus().filter(citus -> citus.group() != CitusNode.COORDINATOR).isEmpty();
     }
 
     /** The system identifier of the local data; empty if there is none. Blocks. */

@@ -66,14 +66,8 @@ class StartChecksTest {
     }
 
     @Test
-    void onlyANewClusterMustVerifyEtcd() throws Exception {
-        Map<String, String> https = Map.of("KUMKI_ETCD3_PROTOCOL", "https");
-        assertThat(refusal(https, 0).orElseThrow()).startsWith("etcd3.cacert is missing");
-        assertThat(refusal(https, 2)).isEmpty();
-        assertThat(refusal(Map.of(), 0)).isEmpty();
-
-        Files.writeString(data.resolve("PG_VERSION"), "15");
-        assertThat(refusal(https, 0)).isEmpty();
+    void httpsWithoutACaCreatesACluster() throws Exception {
+        assertThat(refusal(Map.of("KUMKI_ETCD3_PROTOCOL", "https"), 0)).isEmpty();
     }
 
     @Test

@@ -44,7 +44,8 @@ public enum EtcdKey implements Key {
                     .masked()),
     CACERT(
             key("etcd3.cacert", Form.PATH)
-                    .means("the CA of etcd's certificates. With https, a new cluster requires it")
+                    .means(
+                            "the CA of etcd's certificates. Without it, etcd's certificate isn't verified")
                     .variable("ETCD3_CACERT")),
     CERT(key("etcd3.cert", Form.PATH).means("the client certificate").variable("ETCD3_CERT")),
     KEY(key("etcd3.key", Form.PATH).means("its key").variable("ETCD3_KEY")),

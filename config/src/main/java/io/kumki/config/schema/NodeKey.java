@@ -25,6 +25,11 @@ public enum NodeKey implements Key {
                     .byDefault("service")
                     .inDryRun()
                     .variable("NAMESPACE")),
+    COPY_OF(
+            key("copy_of", Form.EXISTING_NAME)
+                    .means(
+                            "the scope of the cluster from which this member's data [was copied](configuration.md#start-a-copy)")
+                    .variable("COPY_OF")),
     THREAD_POOL_SIZE(
             key("thread_pool_size", SpecialForms.POOL_SIZE)
                     .ignored("they tune Patroni's threads")

@@ -130,6 +130,7 @@ public final class NodeConfigReader {
                 NodeKey.SCOPE.text(root).orElse(""),
                 NodeKey.NAMESPACE.textOrDefault(root).replaceAll("^/+|/+$", ""),
                 NodeKey.NAME.text(root).orElse(""),
+                NodeKey.COPY_OF.text(root),
                 NodeKey.SITE.text(root).flatMap(Site::parse),
                 log(LogKey.SECTION.section(root)),
                 rest,

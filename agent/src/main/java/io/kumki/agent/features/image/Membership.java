@@ -31,7 +31,7 @@ record Membership(Path dataDir, Path state) {
     /** Must precede the first contact with etcd. */
     void startAsMember(String scope) throws IOException, RefusedConfigException {
         refuseInterruptedFirstStart();
-        // if there is data, ClusterClaim has checked it
+        // if there is data, ClusterClaim and JoinCheck check it
         String before =
                 Files.exists(memberNote()) && !Identity.holdsCluster(dataDir)
                         ? Files.readString(memberNote())
