@@ -44,7 +44,7 @@ public record OwnVariables(
     public static final String IMAGE_ARGUMENTS = "KUMKI_IMAGE_ARGUMENTS";
 
     private static final Set<String> READ_BY_IMAGE =
-            Set.of(IMAGE, IMAGE_ARGUMENTS, "PATRONI_ENABLE");
+            Set.of(IMAGE, IMAGE_ARGUMENTS, "PATRONI_ENABLE", "KUMKI_EDITION");
 
     private static final long MAX_FILE_BYTES = 1 << 20;
 

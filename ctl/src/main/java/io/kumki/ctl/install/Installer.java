@@ -22,6 +22,7 @@ import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.dcs.cluster.ChangedDefault;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -166,7 +167,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
     /** The first etcd server isn't ready until a second one runs, so this doesn't wait. */
     private void start() {
         LocalProgram.require("systemctl", "daemon-reload");
-        if (!MachineFiles.isFirstEdition(bundle)) {
+        if (bundle.cluster().has(ChangedDefault.LOG_FILES)) {
             ServerLog.start();
         }
         SystemdUnit.of(bundle.machine())

@@ -1,46 +1,19 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.ctl.setup.Defaults.Choice;
+import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The files for applications, HAProxy and Prometheus. */
 public final class ClientFiles {
 
-    /** Probes only a silent connection, so it ends none whose server is alive. */
-    private static final String LIBPQ =
-            "connect_timeout=3&keepalives_idle=10&keepalives_interval=5&keepalives_count=4";
-
-    private static final String JDBC = "connectTimeout=2&tcpKeepAlive=true";
-
-    /**
-     * The kernel also ends a connection whose server has read nothing for 5 s, as behind a lock.
-     */
-    private static final String LIBPQ_WITH_TIMEOUT =
-            "connect_timeout=3&tcp_user_timeout=5000&keepalives_idle=2&keepalives_interval=1";
-
-    /**
-     * pgjdbc can't tell a dead machine from a long query. This limit outlasts a fast failover
-     * behind a pooler.
-     */
-    private static final String JDBC_WITH_TIMEOUT = "connectTimeout=2&socketTimeout=7";
-
-    /** The variables whose time limits depend on the release that first wrote the file. */
-    private static final Pattern OLD_VARIABLE =
-            Pattern.compile("(?m)^((?:POOLER|DIRECT)(?:_JDBC)?_URL)='[^?']*\\?([^']*)'");
-
-    private static final String KEPT_LIMITS =
-            "\n# Some of these strings end long work, because they keep their tcp_user_timeout or socketTimeout. Use the BATCH strings for that.";
-
-    private static final Pattern WRITE_ADDRESS = Pattern.compile("(?m)^\\s*bind\\s+(\\S*):5000\\b");
+    private static final String END_LONG_WORK =
+            "\n# Some of these strings end long work, because they have tcp_user_timeout or socketTimeout. Use the BATCH strings for that.";
 
     private ClientFiles() {}
 
@@ -56,7 +29,7 @@ public final class ClientFiles {
 
     /** The application's connection string with all members, for libpq and without its password. */
     public static String url(Description cluster, int port) {
-        return url(cluster, port, LIBPQ);
+        return url(cluster, port, TimeLimits.FOR_LONG_WORK.libpq());
     }
 
     private static String url(Description cluster, int port, String limits) {
@@ -88,23 +61,21 @@ public final class ClientFiles {
     }
 
     /**
-     * The connection strings of an application, as variables for a shell.
+     * The connection strings of a further application, as variables for a shell. No program uses
+     * them yet, so they suit long work in every edition.
      *
      * @param password empty if it isn't known
      */
     public static String connections(
             Description installed, Clients application, Optional<String> password) {
-        return connections(installed, application, password, Map.of());
+        return connections(installed, application, password, new Defaults(Edition.UNNAMED));
     }
 
-    /**
-     * @param kept the time limits that variables already have
-     */
     private static String connections(
             Description installed,
             Clients application,
             Optional<String> password,
-            Map<String, String> kept) {
+            Defaults defaults) {
         Description cluster =
                 new Description(
                         installed.name(),
@@ -117,18 +88,16 @@ public final class ClientFiles {
                 .forEach((way, port) -> {
                     String libpq = way + "_URL";
                     String jdbc = way + "_JDBC_URL";
-                    file.with(libpq, url(cluster, port, kept.getOrDefault(libpq, LIBPQ)))
-                            .with(jdbc, jdbcUrl(cluster, port, kept.getOrDefault(jdbc, JDBC)))
-                            .with(libpq + "_WITH_TIMEOUT", url(cluster, port, LIBPQ_WITH_TIMEOUT))
+                    file.with(libpq, url(cluster, port, defaults.get(Choice.valueOf(libpq))))
+                            .with(jdbc, jdbcUrl(cluster, port, defaults.get(Choice.valueOf(jdbc))))
+                            .with(
+                                    libpq + "_WITH_TIMEOUT",
+                                    url(cluster, port, TimeLimits.SHORT.libpq()))
                             .with(
                                     jdbc + "_WITH_TIMEOUT",
-                                    jdbcUrl(cluster, port, JDBC_WITH_TIMEOUT));
+                                    jdbcUrl(cluster, port, TimeLimits.SHORT.jdbc()));
                 });
-        boolean limited =
-                kept.values().stream()
-                        .anyMatch(limits ->
-                                limits.matches(".*(tcp_user_timeout|socketTimeout)=[1-9].*"));
-        return file.with("kept", limited ? KEPT_LIMITS : "")
+        return file.with("long_work", endLongWork(defaults) ? END_LONG_WORK : "")
                 .with("name", cluster.name())
                 .with("haproxy", installed.clients().haproxyHost())
                 .with("role", cluster.clients().role())
@@ -140,33 +109,24 @@ public final class ClientFiles {
                                 .orElse("# The password is unchanged."))
                 .with("HAPROXY_URL", firstUrl(application, installed.clients().haproxyHost()))
                 .with("BATCH_URL", url(cluster, Machine.POSTGRES_PORT))
-                .with("BATCH_JDBC_URL", jdbcUrl(cluster, Machine.POSTGRES_PORT, JDBC))
+                .with(
+                        "BATCH_JDBC_URL",
+                        jdbcUrl(cluster, Machine.POSTGRES_PORT, TimeLimits.FOR_LONG_WORK.jdbc()))
                 .text();
     }
 
-    /** Applications may have copied these strings, so a new file must behave as they do. */
-    private static Map<String, String> limitsIn(Path file) {
-        Map<String, String> limits = new TreeMap<>();
-        OLD_VARIABLE
-                .matcher(Files.exists(file) ? Disk.read(file) : "")
-                .results()
-                .forEach(variable ->
-                        limits.put(
-                                variable.group(1),
-                                Stream.of(variable.group(2).split("&", -1))
-                                        .filter(option ->
-                                                option.matches(
-                                                        "(?i)\\w*(timeout|keepalive)\\w*=\\w+"))
-                                        .collect(Collectors.joining("&"))));
-        limits.values().removeIf(String::isEmpty);
-        return limits;
+    /** Whether a string whose name doesn't say so has a limit that ends long work. */
+    public static boolean endLongWork(Defaults defaults) {
+        return Stream.of(Choice.values()).map(defaults::get).anyMatch(TimeLimits::endLongWork);
     }
 
     /** Any machine's bundle gives the same files. */
     static void write(Path directory, Bundle bundle) throws IOException {
         Description cluster = bundle.cluster();
-        Path haproxy = directory.resolve("haproxy.cfg");
-        Disk.write(haproxy, haproxy(cluster, haproxy), Disk.Access.PUBLIC);
+        Disk.write(
+                directory.resolve("haproxy.cfg"),
+                HaproxyFile.installed(cluster),
+                Disk.Access.PUBLIC);
         Disk.write(
                 directory.resolve("prometheus.yml"),
                 new Template("prometheus.yml")
@@ -183,18 +143,8 @@ public final class ClientFiles {
                         cluster,
                         cluster.clients(),
                         Optional.of(bundle.passwords().of(Passwords.Use.application)),
-                        limitsIn(directory.resolve("connections.env"))),
+                        cluster.options().defaults()),
                 Disk.Access.PRIVATE);
         Disk.write(directory.resolve("ca.crt"), bundle.node().authorities(), Disk.Access.PUBLIC);
-    }
-
-    /** An existing file keeps its address, because clients on other machines may use it. */
-    private static String haproxy(Description cluster, Path old) {
-        Matcher kept = WRITE_ADDRESS.matcher(Files.exists(old) ? Disk.read(old) : "");
-        return HaproxyFile.installed(
-                cluster,
-                cluster.clients()
-                        .haproxy()
-                        .orElse(kept.find() ? kept.group(1) : cluster.clients().haproxyHost()));
     }
 }

@@ -76,7 +76,7 @@ public record ClusterDirectory(Path path) {
             }
         }
         createAuthorities(cluster, now);
-        return write(cluster, secrets, now);
+        return write(cluster, secrets, bundles(cluster, secrets, now));
     }
 
     /** Writes the next revision. A change that is refused writes nothing. */
@@ -116,13 +116,24 @@ public record ClusterDirectory(Path path) {
             throws IOException {
         try (var _ = Disk.lock(path.resolve(".lock"))) {
             Path file = path.resolve(DescriptionFile.NAME);
-            Description before = DescriptionFile.parse(Disk.read(file), file.toString());
+            String text = Disk.read(file);
+            Description before = DescriptionFile.parse(text, file.toString());
+            boolean recorded = DescriptionFile.recordsEdition(text, file.toString());
+            if (!recorded) {
+                before = before.with(new EarlierDirectory(path).defaults(before));
+            }
             Description after = change.apply(before).nextRevision();
             if (after.revision().trustedCas().getLast()
                     > before.revision().trustedCas().getLast()) {
                 createAuthorities(after, now);
             }
-            List<Bundle> bundles = write(after, secrets.apply(after), now);
+            Secrets next = secrets.apply(after);
+            List<MachineBundle> all = bundles(after, next, now);
+            if (!recorded) {
+                // first, because the new files would mislead a second guess
+                Disk.write(file, DescriptionFile.text(before), Disk.Access.PUBLIC);
+            }
+            List<Bundle> bundles = write(after, next, all);
             for (Machine old : before.layout().all()) {
                 if (after.layout().all().stream()
                         .noneMatch(kept -> kept.name().equals(old.name()))) {
@@ -144,14 +155,11 @@ public record ClusterDirectory(Path path) {
                 .isBefore(bundle.node().validFrom().plus(Authority.CERTIFICATE_LIFE));
     }
 
-    /** Returns the members' bundles. */
-    private List<Bundle> write(Description cluster, Secrets secrets, Instant now)
-            throws IOException {
-        List<Bundle> bundles =
-                cluster.layout().machines().stream()
-                        .map(machine -> bundle(cluster, machine, secrets, now))
-                        .toList();
-        List<MachineBundle> all = new ArrayList<>(bundles);
+    private List<MachineBundle> bundles(Description cluster, Secrets secrets, Instant now) {
+        List<MachineBundle> all = new ArrayList<>();
+        cluster.layout()
+                .machines()
+                .forEach(machine -> all.add(bundle(cluster, machine, secrets, now)));
         cluster.layout()
                 .witness()
                 .ifPresent(witness ->
@@ -160,6 +168,12 @@ public record ClusterDirectory(Path path) {
                                         cluster,
                                         witness,
                                         issue(ETCD_CA, cluster.revision(), hosts(witness), now))));
+        return all;
+    }
+
+    /** Returns the members' bundles. */
+    private List<Bundle> write(Description cluster, Secrets secrets, List<MachineBundle> all)
+            throws IOException {
         // other revisions leave these files alone, because the operator may have added comments
         int revision = cluster.revision().number();
         if (revision == 1 || secrets.passwords().renewedIn() == revision) {
@@ -168,7 +182,9 @@ public record ClusterDirectory(Path path) {
         if (revision == 1 || secrets.storage().changedIn() == revision) {
             Disk.write(
                     secret(StorageOptions.FILE),
-                    secrets.storage().quotedText(),
+                    cluster.options().defaults().hasLiteralStorage()
+                            ? secrets.storage().text()
+                            : secrets.storage().quotedText(),
                     Disk.Access.PRIVATE);
         }
         // before the bundles, so that none is ever newer than the description
@@ -180,6 +196,8 @@ public record ClusterDirectory(Path path) {
             Disk.write(bundleFile(bundle.machine()), BundleFile.toZip(bundle), Disk.Access.PRIVATE);
         }
         DeployScript.write(path, cluster);
+        List<Bundle> bundles =
+                all.stream().filter(Bundle.class::isInstance).map(Bundle.class::cast).toList();
         ClientFiles.write(path.resolve("clients"), bundles.getFirst());
         return bundles;
     }
@@ -221,11 +239,9 @@ public record ClusterDirectory(Path path) {
     private StorageOptions storage(Description cluster) {
         return readSecret(
                 StorageOptions.FILE,
-                (text, file) ->
-                        cluster.options().edition() == Edition.FIRST
-                                        && !StorageOptions.wasChanged(text)
-                                ? StorageOptions.parseLiterally(text, file)
-                                : StorageOptions.parse(text, file));
+                cluster.options().defaults().hasLiteralStorage()
+                        ? StorageOptions::parseLiterally
+                        : StorageOptions::parse);
     }
 
     private Credentials issue(String kind, Revision revision, List<String> hosts, Instant now) {

@@ -1,6 +1,8 @@
 package io.kumki.ctl.setup;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.cluster.ChangedDefault;
+import io.kumki.dcs.cluster.Edition;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -22,7 +24,7 @@ public record Description(
             Optional<String> backups,
             boolean restCertificates,
             boolean fastFailover,
-            Edition edition,
+            Defaults defaults,
             Optional<Adoption> adoption) {
         public Options {
             backups = backups.map(path -> Path.of(Syntax.PATH.check("backups", path)).toString());
@@ -41,24 +43,41 @@ public record Description(
             throw new CtlException(
                     "a Citus cluster can't adopt a running server. Leave out --adopt and load a dump, or see \"Make an existing cluster the coordinator\" in docs/start/citus.md");
         }
-        if (layout.citus() && options.edition() == Edition.FIRST) {
+        if (layout.citus()
+                && !options.defaults().edition().has(ChangedDefault.SHARED_ACCESS_RULES)) {
             throw new CtlException(
-                    "the machines have groups, but this cluster was created without Citus. Remove the groups");
+                    "the machines have groups, but the edition 0.4 has no Citus. Remove the groups");
         }
+    }
+
+    public Edition edition() {
+        return options.defaults().edition();
+    }
+
+    public boolean has(ChangedDefault change) {
+        return edition().has(change);
     }
 
     /** The adoption is forgotten together with its machine. */
     public Description with(Layout changed) {
-        Options kept =
-                new Options(
-                        options.backups(),
-                        options.restCertificates(),
-                        options.fastFailover(),
-                        options.edition(),
-                        options.adoption()
-                                .filter(adoption ->
-                                        changed.machines().stream().anyMatch(adoption::isOn)));
-        return new Description(name, changed, clients, kept, revision);
+        Optional<Adoption> adoption =
+                options.adoption().filter(one -> changed.machines().stream().anyMatch(one::isOn));
+        return new Description(
+                name, changed, clients, options(options.defaults(), adoption), revision);
+    }
+
+    Description with(Defaults defaults) {
+        return new Description(
+                name, layout, clients, options(defaults, options.adoption()), revision);
+    }
+
+    private Options options(Defaults defaults, Optional<Adoption> adoption) {
+        return new Options(
+                options.backups(),
+                options.restCertificates(),
+                options.fastFailover(),
+                defaults,
+                adoption);
     }
 
     public Description withClientNetworks(List<String> networks) {

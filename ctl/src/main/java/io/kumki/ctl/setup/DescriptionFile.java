@@ -1,10 +1,14 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.dcs.cluster.Edition;
 import io.kumki.dcs.cluster.Site;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes {@code cluster.yml}. */
@@ -30,19 +34,59 @@ public final class DescriptionFile {
                     "rest_certificates",
                     "fast_failover",
                     "edition",
+                    "overrides",
                     "adopt",
                     "id",
                     "revision",
                     "ca_step");
 
+    private static final String ABOUT_EDITION =
+            "# The cluster's defaults. Read docs/reference/editions.md before you change them.";
+
+    /** A comment in the file of 0.5.0, which has the same {@code edition: 2} as that of 0.6.0. */
+    private static final String ONLY_BEFORE_0_6 = "# You may edit the next four.";
+
     private DescriptionFile() {}
 
     /** Throws a {@link CtlException} that names {@code file} and the mistake. */
     public static Description parse(String text, String file) {
-        return YamlFields.read(text, file, KEYS, DescriptionFile::description);
+        return YamlFields.read(text, file, KEYS, fields -> description(fields, text));
     }
 
-    private static Description description(YamlFields fields) {
+    /** False for the file of an earlier release, whose edition {@link #parse} only guesses. */
+    static boolean recordsEdition(String text, String file) {
+        return YamlFields.read(text, file, KEYS, DescriptionFile::recordsEdition);
+    }
+
+    private static boolean recordsEdition(YamlFields fields) {
+        return fields.has("edition") && !fields.word("edition").matches("[12]");
+    }
+
+    private static Edition edition(YamlFields fields, String text) {
+        // without this line, a newer cluster would silently get the oldest defaults
+        if (recordsEdition(fields) || (text.contains(ABOUT_EDITION) && !fields.has("edition"))) {
+            return Defaults.edition("edition", fields.word("edition"));
+        }
+        if (!fields.has("edition") || fields.word("edition").equals("1")) {
+            return Edition.V0_4;
+        }
+        return Edition.inBundle(text)
+                .filter(named -> named != Edition.V0_4)
+                .orElse(text.contains(ONLY_BEFORE_0_6) ? Edition.V0_5 : Edition.V0_6);
+    }
+
+    private static Defaults defaults(YamlFields fields, String text) {
+        SortedMap<Defaults.Choice, String> overrides = new TreeMap<>();
+        if (fields.has("overrides")) {
+            YamlFields given = fields.mapping("overrides", Defaults.Choice.KEYS);
+            Stream.of(Defaults.Choice.values())
+                    .filter(choice -> given.has(choice.name()))
+                    .forEach(choice -> overrides.put(choice, given.text(choice.name())));
+        }
+        return new Defaults(edition(fields, text), overrides);
+    }
+
+    private static Description description(YamlFields fields, String text) {
         return new Description(
                 fields.text("name"),
                 new Layout(
@@ -70,7 +114,7 @@ public final class DescriptionFile {
                         fields.textOrFalse("backups"),
                         fields.flag("rest_certificates"),
                         fields.flag("fast_failover"),
-                        fields.has("edition") ? Edition.of(fields.count("edition")) : Edition.FIRST,
+                        defaults(fields, text),
                         fields.has("adopt")
                                 ? Optional.of(Adoption.parse("adopt", fields.text("adopt")))
                                 : Optional.empty()),
@@ -105,7 +149,25 @@ public final class DescriptionFile {
                 : Optional.empty();
     }
 
-    public static String text(Description cluster) {
+    /** For the operator's directory. */
+    static String text(Description cluster) {
+        Defaults defaults = cluster.options().defaults();
+        String overrides =
+                defaults.overrides().entrySet().stream()
+                        .map(one -> "\n  " + one.getKey() + ": " + Template.quoted(one.getValue()))
+                        .collect(Collectors.joining());
+        return text(
+                cluster,
+                "\n\n%s\nedition: '%s'".formatted(ABOUT_EDITION, defaults.edition())
+                        + (overrides.isEmpty() ? "" : "\noverrides:" + overrides));
+    }
+
+    /** For a bundle, which a machine with an earlier release must accept. */
+    public static String forMachine(Description cluster) {
+        return text(cluster, "\n" + cluster.edition().bundleLine());
+    }
+
+    private static String text(Description cluster, String defaults) {
         Layout layout = cluster.layout();
         return new Template(NAME)
                 .with("name", cluster.name())
@@ -141,20 +203,11 @@ public final class DescriptionFile {
                 .with("backups", cluster.options().backups().orElse("false"))
                 .with("rest_certificates", cluster.options().restCertificates())
                 .with("fast_failover", cluster.options().fastFailover())
-                .with("origin", edition(cluster.options()) + adoption(cluster.options()))
+                .with("origin", adoption(cluster.options()) + defaults)
                 .with("id", cluster.revision().id())
                 .with("revision", cluster.revision().number())
                 .with("ca_step", cluster.revision().caStep())
                 .text();
-    }
-
-    /** Empty for the first edition, so that older releases can still read its bundles. */
-    private static String edition(Description.Options options) {
-        return switch (options.edition()) {
-            case FIRST -> "";
-            case SECOND ->
-                    "\n# Which defaults the cluster was created with. Don't change it.\nedition: 2";
-        };
     }
 
     private static String adoption(Description.Options options) {

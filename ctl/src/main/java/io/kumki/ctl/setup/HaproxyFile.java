@@ -1,6 +1,7 @@
 package io.kumki.ctl.setup;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ToIntFunction;
 import java.util.stream.Collectors;
 
@@ -58,7 +59,8 @@ public final class HaproxyFile {
      * For Debian's service. With {@code transparent}, the address may be a virtual one that another
      * machine has now.
      */
-    static String installed(Description cluster, String address) {
+    static String installed(Description cluster) {
+        String address = address(cluster, Defaults.Choice.direct_address);
         List<Target> members =
                 cluster.layout().servingClients().stream()
                         .map(machine -> new Target(machine.name(), machine.address()))
@@ -72,7 +74,7 @@ public final class HaproxyFile {
                         "heading",
                         "# HAProxy for the cluster "
                                 + cluster.name()
-                                + ". Copy this file and ca.crt to /etc/haproxy.")
+                                + ". Copy this file and ca.crt to /etc/haproxy.\n# kumkictl rewrites it. To listen on another address, set haproxy_address in cluster.yml.")
                 .with(
                         "global",
                         """
@@ -82,9 +84,32 @@ public final class HaproxyFile {
                         """)
                 .with("owner", " user haproxy")
                 .with("lag", cluster.clients().maxReadLag().map(lag -> "?lag=" + lag).orElse(""))
-                .with("pooled", pooled(members, address + ":5002 transparent"))
+                .with(
+                        "pooled",
+                        pooled(
+                                members,
+                                address(cluster, Defaults.Choice.pooler_address)
+                                        + ":5002 transparent"))
                 .with("tls", tls("/etc/haproxy/ca.crt"))
                 .text();
+    }
+
+    /** As {@code bind} takes it. */
+    private static String address(Description cluster, Defaults.Choice choice) {
+        String address =
+                cluster.clients().haproxy().orElse(cluster.options().defaults().get(choice));
+        return address.equals(Defaults.ALL_ADDRESSES) ? "" : address;
+    }
+
+    /** A sentence for the operator, if HAProxy listens on all addresses although none was named. */
+    public static Optional<String> openPorts(Description cluster) {
+        if (!address(cluster, Defaults.Choice.direct_address).isEmpty()) {
+            return Optional.empty();
+        }
+        String pooler = address(cluster, Defaults.Choice.pooler_address);
+        return Optional.of(
+                "HAProxy's ports 5000 and 5001 listen on all addresses, and its port 5002 on %s. To choose one address for all three, set haproxy_address in cluster.yml."
+                        .formatted(pooler.isEmpty() ? "all too" : pooler));
     }
 
     private static String servers(

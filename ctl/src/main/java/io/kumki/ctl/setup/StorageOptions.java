@@ -29,7 +29,7 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
     static final String FILE = "storage.conf";
 
     private static final String TYPE = "repo1-type";
-    private static final String CHANGED = "# Changed in revision ";
+    static final String CHANGED = "# Changed in revision ";
 
     private static final Pattern NAME =
             Pattern.compile(
@@ -86,7 +86,7 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
 
     /**
      * Like {@link #parse}, but a value is the whole rest of its line, as for pgBackRest. Bundles
-     * have that form, and so has the file that a cluster of the first edition began with.
+     * have that form, and so has the directory of the edition 0.4.
      */
     static StorageOptions parseLiterally(String text, String file) {
         return parse(text, file, value -> Optional.of(value).filter(all -> all.matches("\\P{C}+")));
@@ -152,11 +152,6 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
                 .filter(Objects::nonNull)
                 .findFirst()
                 .filter(PLAIN.asMatchPredicate());
-    }
-
-    /** Whether {@code kumkictl storage change} has written this file. */
-    static boolean wasChanged(String text) {
-        return text.contains(CHANGED);
     }
 
     /** Whether these options describe a whole repository, and not only a change to one. */

@@ -63,6 +63,11 @@ final class YamlFields {
         throw new CtlException(key + " must be a text. Put it in quotes");
     }
 
+    /** A text, or what YAML has read as a number. */
+    String word(String key) {
+        return required(key).toString();
+    }
+
     Optional<String> textOrFalse(String key) {
         return LenientValues.bool(required(key)).orElse(true)
                 ? Optional.of(text(key))

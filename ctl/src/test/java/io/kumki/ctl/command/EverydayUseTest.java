@@ -105,6 +105,14 @@ class EverydayUseTest {
     }
 
     @Test
+    void fast_failover_names_a_stall_limit_that_slows_it() {
+        assertThat(run("edit-config --force -s primary_stall_timeout=30").err()).isEmpty();
+
+        assertThat(run("edit-config --force -s fast_failover=true").err())
+                .contains("primary_stall_timeout is 30", "-s primary_stall_timeout=null");
+    }
+
+    @Test
     void only_the_extended_list_shows_a_stuck_archiver() {
         store.set(Views.batman().archiverStuck("postgresql0", "000000050000000000000003").build());
         assertThat(run("list -e -f tsv").out())

@@ -140,6 +140,7 @@ class SiteCommandsTest {
         assertThat(run("list").err()).isEqualTo("Witness e3 in the site c: unreachable\n");
         assertThat(run("list -f json").toString()).doesNotContain("e3");
         assertRefused("wait --timeout 0", "the etcd server e3 doesn't answer");
+        assertRefused("wait --timeout 0", "give --ignore-etcd");
         assertThat(List.of("--for leader", "--member postgresql1", "--ignore-etcd"))
                 .allMatch(option -> run("wait --timeout 0 " + option).exitCode() == 0);
     }

@@ -7,11 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.ctl.install.machine.ClusterAccessRules;
 import io.kumki.ctl.install.machine.LocalSoftware;
 import io.kumki.ctl.setup.Clients;
+import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
-import io.kumki.ctl.setup.Edition;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
+import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -132,7 +133,11 @@ class CitusInstallationTest {
                         List.of()),
                 new Clients(List.of("10.0.1.0/24"), List.of(), "shop", "app"),
                 new Description.Options(
-                        Optional.empty(), false, false, Edition.SECOND, Optional.empty()),
+                        Optional.empty(),
+                        false,
+                        false,
+                        new Defaults(Edition.NEWEST),
+                        Optional.empty()),
                 Revision.first());
     }
 }

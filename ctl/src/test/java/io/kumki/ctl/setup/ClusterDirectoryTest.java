@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class ClusterDirectoryTest {
 
@@ -49,17 +48,13 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void haproxyListensOnLoopbackUnlessItsFileOrTheOperatorSaysOtherwise() throws Exception {
-        place.init();
+    void haproxyListensOnLoopbackUnlessTheOperatorSaysOtherwise() throws Exception {
+        place.succeed("init shop " + Workplace.MACHINES + " --no-backups");
         Path file = place.directory().resolve("clients/haproxy.cfg");
         assertThat(file)
                 .content()
                 .contains("bind 127.0.0.1:5002", "server pg-3 10.0.0.3:6432")
                 .doesNotContain("bind :");
-
-        Files.writeString(file, "listen write\r\n    bind :5000\r\n");
-        place.run("certificates renew");
-        assertThat(file).content().contains("bind :5000", "bind :5001", "bind :5002");
 
         Files.writeString(
                 place.directory().resolve("cluster.yml"),
@@ -288,46 +283,6 @@ class ClusterDirectoryTest {
                 .filteredOn(line -> line.matches(".*(tcp_user_timeout|socketTimeout).*"))
                 .hasSize(4)
                 .allMatch(line -> line.contains("_WITH_TIMEOUT="));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"connectTimeout=3", "connectTimeout=2&socketTimeout=7"})
-    void aRoutineCommandKeepsTheLimitsOfAnEarlierRelease(String limits) throws Exception {
-        place.init();
-        Path file = place.directory().resolve("clients/connections.env");
-        String old =
-                Files.readAllLines(file).stream()
-                        .filter(line -> line.startsWith("DIRECT_JDBC_URL="))
-                        .findFirst()
-                        .orElseThrow()
-                        .replace("connectTimeout=2&tcpKeepAlive=true", limits);
-        Files.writeString(file, old + "\n");
-
-        place.succeed("certificates renew");
-
-        assertThat(Files.readAllLines(file)).contains(old);
-        assertThat(Files.readString(file).contains("Some of these strings end long work"))
-                .isEqualTo(limits.contains("socketTimeout"));
-    }
-
-    @Test
-    void aStorageFileOfTheFirstEditionIsReadAsItWasWritten() throws Exception {
-        place.init();
-        Path description = place.directory().resolve("cluster.yml");
-        Files.writeString(
-                description, Files.readString(description).replaceFirst("(?m)^edition:.*", ""));
-        String key = "repo1-sftp-private-key-passphrase";
-        Files.writeString(
-                place.directory().resolve("secrets/storage.conf"),
-                "repo1-type=sftp\n" + key + "=correct horse #7 staple\n");
-        Path change = Files.writeString(place.directory().resolve("change"), "repo1-sftp-host=b");
-
-        for (String command :
-                List.of("certificates renew", "storage change " + change, "certificates renew")) {
-            place.succeed(command);
-            assertThat(place.bundle("pg-1").storage().values())
-                    .containsEntry(key, "correct horse #7 staple");
-        }
     }
 
     @Test

@@ -55,7 +55,7 @@ class InstallationTest {
     @Test
     void aLaterRunUpdatesCertificatesAndAddressesButKeepsEdits() throws Exception {
         place.init();
-        Workplace.edit(place.directory().resolve("cluster.yml"), "edition: 2", "");
+        place.describeAsBefore("");
         place.succeed("certificates renew");
         place.install("pg-1");
         Workplace.edit(

@@ -55,14 +55,13 @@ class NewClusterTest {
     @ParameterizedTest
     @CsvSource({"pg-1,''", "pg-4,''", "pg-2,--new-etcd", "pg-2,--recover"})
     void aMachineOfAnOlderClusterHasItsOwnRules(String machine, String options) throws IOException {
-        setEdition("");
+        place.describeAsBefore("");
         place.succeed("machine add pg-4=10.0.0.4");
 
         assertThat(place.install(place.file(machine), options).exitCode()).isZero();
 
         assertThat(place.setting("postgresql.pg_hba").toString()).contains(CLIENTS_RULE);
         assertThat(place.setting("bootstrap.dcs.postgresql.pg_hba")).isEqualTo("absent");
-        assertThat(place.directory().resolve("cluster.yml")).content().doesNotContain("edition");
     }
 
     @Test
@@ -86,7 +85,7 @@ class NewClusterTest {
 
     @Test
     void aMachineOfAnOlderClusterMatchesTheOthers() throws IOException {
-        setEdition("");
+        place.describeAsBefore("");
         place.succeed("certificates renew");
 
         place.install("pg-1");
@@ -128,18 +127,10 @@ class NewClusterTest {
         place.refuses(message, () -> place.run("certificates renew"));
     }
 
-    @Test
-    void anUnknownEditionIsRefused() throws IOException {
-        setEdition("edition: 9");
-
-        place.refuses("edition is 9", () -> place.run("certificates renew"));
-    }
-
     private void adopt(String value) throws IOException {
-        setEdition("edition: 2\nadopt: '" + value + "'");
-    }
-
-    private void setEdition(String line) throws IOException {
-        Workplace.edit(place.directory().resolve("cluster.yml"), "edition: 2", line);
+        Workplace.edit(
+                place.directory().resolve("cluster.yml"),
+                "(?m)^edition:",
+                "adopt: '" + value + "'\nedition:");
     }
 }

@@ -55,6 +55,11 @@ record Workplace(Path home) {
                         + " --backups /mnt/backups --clients 10.0.1.0/24 --client-name db.example.com");
     }
 
+    /** Gives {@code cluster.yml} the line of a release that didn't record its defaults. */
+    void describeAsBefore(String edition) throws IOException {
+        edit(directory().resolve("cluster.yml"), "# The cluster's defaults.*(\n.+)+", edition);
+    }
+
     Result install(Path bundle, String options) {
         return kumkictl(
                 "install %s --root %s --bin-dir /pg/bin --data-dir /data --pooler %s"

@@ -87,6 +87,9 @@ public enum ClusterSetting {
     PRIMARY_STALL_TIMEOUT(
             new Timeout(0, 0),
             "seconds that a running primary may be [unable to commit](../trouble/crashes.md#a-primary-that-cant-commit) before another member takes over; 0: at most 10 with `fast_failover`, otherwise `primary_start_timeout`"),
+    DEFAULT_STALL_TIMEOUT(
+            new Timeout(0, 0),
+            "takes the place of a missing `primary_stall_timeout` while fast failover is off"),
     PRIMARY_STOP_TIMEOUT(
             new Timeout(Long.MIN_VALUE, 0),
             new Validation.From(0),
@@ -112,6 +115,9 @@ public enum ClusterSetting {
     REST_MEMBERS_ONLY(
             new Flag(),
             "a REST API without other protection [takes changes only from members](../tasks/security.md#containers)"),
+    EDITION(
+            new SettingType.EditionName(),
+            "the [edition of defaults](editions.md) that the cluster was created with. Only `doctor` reads it"),
     PRIMARY_RACE_BACKOFF(new Unsupported(), "not supported; causes a warning");
 
     /**

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param primaryStartTimeout how long a holder may need to come back after a crash; zero: fail over
  *     at once
  * @param primaryStallTimeout how long a running primary may be unable to commit; zero: not set
+ * @param defaultStallTimeout the same limit without fast failover; zero if {@code
+ *     primary_stall_timeout} is there, even as 0
  * @param primaryStopTimeout limit for stopping a primary in synchronous mode; zero: none
  * @param checkTimeline refuse candidates on an older timeline
  * @param standbyCluster the remote this cluster follows as a whole
@@ -31,6 +33,7 @@ public record ClusterSettings(
         int maxTimelinesHistory,
         Duration primaryStartTimeout,
         Duration primaryStallTimeout,
+        Duration defaultStallTimeout,
         Duration primaryStopTimeout,
         boolean checkTimeline,
         boolean failsafeMode,
@@ -45,7 +48,8 @@ public record ClusterSettings(
         CrossSite synchronousCrossSite,
         SortedMap<String, Site> etcdSites,
         boolean dynamicPgHba,
-        boolean restMembersOnly) {
+        boolean restMembersOnly,
+        Optional<Edition> edition) {
 
     /**
      * {@code crash_loop_limit} crashes within {@code crash_loop_window}.
@@ -115,6 +119,22 @@ public record ClusterSettings(
         }
     }
 
+    /**
+     * Present if {@code primary_stall_timeout} makes a fast failover wait longer for a sick disk.
+     */
+    public Optional<String> stallLimitBesideFastFailover() {
+        return fastFailover && primaryStallTimeout.compareTo(FAST_STALL_LIMIT) > 0
+                ? Optional.of(
+                        "primary_stall_timeout is %d, so fast failover waits that many seconds for a hung or full disk, instead of at most %d"
+                                .formatted(
+                                        primaryStallTimeout.toSeconds(),
+                                        FAST_STALL_LIMIT.toSeconds()))
+                : Optional.empty();
+    }
+
+    /** How long a primary may be unable to commit with {@code fast_failover}. */
+    public static final Duration FAST_STALL_LIMIT = Duration.ofSeconds(10);
+
     /** The built-in defaults. */
     public static final ClusterSettings DEFAULT = of(Map.of());
 
@@ -135,6 +155,9 @@ public record ClusterSettings(
                 ClusterSetting.MAX_TIMELINES_HISTORY.count(values),
                 ClusterSetting.PRIMARY_START_TIMEOUT.duration(values),
                 ClusterSetting.PRIMARY_STALL_TIMEOUT.duration(values),
+                values.get(ClusterSetting.PRIMARY_STALL_TIMEOUT.key()) == null
+                        ? ClusterSetting.DEFAULT_STALL_TIMEOUT.duration(values)
+                        : Duration.ZERO,
                 ClusterSetting.PRIMARY_STOP_TIMEOUT.duration(values),
                 ClusterSetting.CHECK_TIMELINE.flag(values),
                 ClusterSetting.FAILSAFE_MODE.flag(values),
@@ -153,6 +176,7 @@ public record ClusterSettings(
                 (CrossSite) ClusterSetting.SYNCHRONOUS_CROSS_SITE.read(values),
                 SettingType.SiteNames.read(values.get(ClusterSetting.ETCD_SITES.key())),
                 ClusterSetting.DYNAMIC_PG_HBA.flag(values),
-                ClusterSetting.REST_MEMBERS_ONLY.flag(values));
+                ClusterSetting.REST_MEMBERS_ONLY.flag(values),
+                Edition.parse(values.get(ClusterSetting.EDITION.key())));
     }
 }

@@ -22,7 +22,7 @@ public final class Stalls {
      * The limit with {@code fast_failover}. It is also the shortest limit for a server that may
      * only be busy.
      */
-    private static final Duration SHORT_LIMIT = Duration.ofSeconds(10);
+    private static final Duration SHORT_LIMIT = ClusterSettings.FAST_STALL_LIMIT;
 
     /** The time that a leader needs to ask for a successor. */
     private static final Duration ASKING = Duration.ofSeconds(3);
@@ -69,7 +69,12 @@ public final class Stalls {
         boolean fast =
                 s.settings().fastFailover()
                         && s.synchronousMode() != ClusterSettings.SynchronousMode.OFF;
-        Duration set = s.settings().primaryStallTimeout();
+        Duration set =
+                fast
+                        ? s.settings().primaryStallTimeout()
+                        : Durations.longer(
+                                s.settings().primaryStallTimeout(),
+                                s.settings().defaultStallTimeout());
         Duration limit = set.isPositive() ? set : fast ? SHORT_LIMIT : ofStart;
         return switch (cause) {
             // an error doesn't pass by waiting, and a crash with that cause hands over at once too

@@ -62,6 +62,20 @@ public final class StalledLeaderRows {
                         "without the option, too late",
                         fast(Cause.DISK_HANGS, 301).set("fast_failover", false),
                         FORCES),
+                row(
+                        "the default limit yields to the option",
+                        fast(Cause.DISK_HANGS, 11).set("default_stall_timeout", 30),
+                        FORCES),
+                row(
+                        "also for a full volume",
+                        fast(Cause.FULL, 3).set("default_stall_timeout", 30),
+                        STEPS_DOWN),
+                row("the default limit, in time", slowWithDefaultLimit(30), KEEPS),
+                row("the default limit, too late", slowWithDefaultLimit(31), FORCES),
+                row(
+                        "a limit of 0 overrides the default one",
+                        slowWithDefaultLimit(31).set("primary_stall_timeout", 0),
+                        KEEPS),
                 row("a hung disk in maintenance mode", fast(Cause.DISK_HANGS, 301).paused(), KEEPS),
                 row(
                         "a hung disk, and no successor",
@@ -84,6 +98,12 @@ public final class StalledLeaderRows {
 
     private static Situations triedCleanly(Situations s) {
         return s.memory(m -> m.inLeader(it -> it.withCrashes(it.crashes().withHandOverTried())));
+    }
+
+    private static Situations slowWithDefaultLimit(int seconds) {
+        return fast(Cause.DISK_HANGS, seconds)
+                .set("fast_failover", false)
+                .set("default_stall_timeout", 30);
     }
 
     private static Situations fullAndAsynchronous(int seconds) {

@@ -203,6 +203,8 @@ public final class LocalFacts {
         findings.addAll(certificates());
         findings.addAll(
                 pending.findings(config.site(), now.site(), postgres.get().rotatingRoles()));
+        findings.addAll(
+                EditionNotes.of(config, postgres.get(), now.settings(), pending.configFile()));
         findings.addAll(versions.ofPrograms());
         if (now.leadership().held(view.nowNanos())) {
             fencing(now).ifPresent(findings::add);

@@ -2,6 +2,7 @@ package io.kumki.agent.features.image;
 
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.ChangedDefault;
 import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.IpNetwork;
 import java.util.ArrayList;
@@ -32,11 +33,13 @@ final class ImageAccessRules {
 
     private final Draft draft;
     private final Parameters parameters;
+    private final ImageEdition edition;
     private boolean managed;
     private boolean restricted;
     private Optional<ImageSetup.HbaFrame> frame = Optional.empty();
 
-    ImageAccessRules(Draft draft, Parameters parameters) {
+    ImageAccessRules(Draft draft, Parameters parameters, ImageEdition edition) {
+        this.edition = edition;
         this.draft = draft;
         this.parameters = parameters;
     }
@@ -55,19 +58,10 @@ final class ImageAccessRules {
         return frame;
     }
 
-    /**
-     * Existing clusters keep their behaviour, also on a new member, because etcd holds the choice.
-     */
-    private void enableInNewCluster(ClusterSetting setting) {
-        if (draft.at("bootstrap") != null) {
-            draft.setDefault("bootstrap.dcs." + setting.key(), true);
-        }
-    }
-
     void apply(Modes modes) {
         // a Citus worker can't recognise the members of all other groups
         if (!restAccessIsSet() && draft.at("citus") == null) {
-            enableInNewCluster(ClusterSetting.REST_MEMBERS_ONLY);
+            edition.apply(ChangedDefault.REST_FOR_MEMBERS, ClusterSetting.REST_MEMBERS_ONLY);
         }
         if (modes.standalone()) {
             protectRestApi(modes);
@@ -146,7 +140,7 @@ final class ImageAccessRules {
         }
         draft.set(HBA, rules, origin.isEmpty() ? Draft.IMAGE : origin);
         mapLocalUser();
-        enableInNewCluster(ClusterSetting.DYNAMIC_PG_HBA);
+        edition.apply(ChangedDefault.DYNAMIC_ACCESS_RULES, ClusterSetting.DYNAMIC_PG_HBA);
         if (!certificates && networks.contains("all")) {
             List<String> before = new ArrayList<>(List.of(SOCKET));
             before.addAll(loopback(ownRoles(), method));

@@ -119,7 +119,8 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
         Modes modes = new Modes(draft);
         Parameters parameters = new Parameters(draft, container);
         Tls tls = new Tls(draft, container, parameters);
-        ImageAccessRules access = new ImageAccessRules(draft, parameters);
+        ImageAccessRules access =
+                new ImageAccessRules(draft, parameters, ImageEdition.choose(draft));
         FirstStart firstStart = new FirstStart(draft, container);
         ImageSetup.Upgrade upgrade = ImageSetup.Upgrade.NONE;
         try {

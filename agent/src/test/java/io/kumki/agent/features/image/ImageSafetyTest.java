@@ -221,6 +221,9 @@ class ImageSafetyTest {
     @ParameterizedTest
     @CsvSource({
         "'', true",
+        "KUMKI_EDITION=, true",
+        "KUMKI_EDITION=0.6, true",
+        "KUMKI_EDITION=0.5, false",
         "KUMKI_RESTAPI_USERNAME=;KUMKI_RESTAPI_PASSWORD_FILE=, true",
         "KUMKI_RESTAPI_USERNAME=u;KUMKI_RESTAPI_PASSWORD=p, false",
         "KUMKI_RESTAPI_ALLOWLIST_INCLUDE_MEMBERS=false, false"
@@ -233,6 +236,22 @@ class ImageSafetyTest {
         assertThat(node.rest().allowlist()).isEqualTo(RestConfig.Allowlist.NONE);
         assertThat(EffectiveConfig.merge(node, Map.of("ttl", 30)).settings().restMembersOnly())
                 .isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"'', 0.6, true", "KUMKI_EDITION=0.5, 0.5, false"})
+    void aNewClusterRecordsItsEdition(String variable, String edition, boolean dynamicRules)
+            throws Exception {
+        Map<String, Object> first = container.node(MEMBER + variable).bootstrap().dcs();
+
+        assertThat(first).containsEntry("edition", edition);
+        assertThat(ClusterSettings.of(first).dynamicPgHba()).isEqualTo(dynamicRules);
+    }
+
+    @Test
+    void anUnknownEditionCreatesNoCluster() {
+        assertThatThrownBy(() -> container.node(MEMBER + "KUMKI_EDITION=0.9"))
+                .hasMessageContainingAll("KUMKI_EDITION", "0.9", "one of 0.4, 0.5, 0.6");
     }
 
     @Test

@@ -73,6 +73,13 @@ record ConfigEdit(
         DynamicKeys.unknown(changed).stream()
                 .filter(finding -> !unknownBefore.contains(finding))
                 .forEach(warnings::add);
+        if (!ClusterSettings.of(config).fastFailover()) {
+            ClusterSettings.of(changed)
+                    .stallLimitBesideFastFailover()
+                    .ifPresent(problem ->
+                            warnings.add(
+                                    problem + ". To remove it, add -s primary_stall_timeout=null"));
+        }
         warnings.addAll(LocalOverrides.of(session, cluster, config.values(), changed));
         return warnings;
     }

@@ -139,7 +139,9 @@ public final class WaitCommand extends ClusterCommand {
 
     private static Optional<String> etcdObstacle(ClusterAccess cluster) {
         try {
-            return new EtcdLinks(cluster.await(cluster.store().checkHealth()).members()).obstacle();
+            return new EtcdLinks(cluster.await(cluster.store().checkHealth()).members())
+                    .obstacle()
+                    .map(problem -> problem + ". To wait only for the members, give --ignore-etcd");
         } catch (CtlException e) {
             return Optional.of(
                     "etcd's servers can't be listed (--ignore-etcd skips that): " + e.getMessage());

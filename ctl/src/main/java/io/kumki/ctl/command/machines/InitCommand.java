@@ -2,17 +2,19 @@ package io.kumki.ctl.command.machines;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Adoption;
+import io.kumki.ctl.setup.ClientFiles;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.ClusterDirectory;
 import io.kumki.ctl.setup.Credentials;
+import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
-import io.kumki.ctl.setup.Edition;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Syntax;
+import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -47,6 +49,13 @@ public final class InitCommand extends SetupCommand {
             description =
                     "the machines, such as pg-1=10.0.0.1. Three of them run etcd. With zones or data centres, write pg-1=10.0.0.1@SITE. For Citus, give each its group, such as pg-1=10.0.0.1,group=0 for the coordinator")
     private List<String> machines = new ArrayList<>();
+
+    @Option(
+            names = "--edition",
+            paramLabel = "EDITION",
+            description =
+                    "the release whose defaults the cluster gets, such as 0.5; see docs/reference/editions.md (default: 0.6)")
+    private @Nullable String edition;
 
     @Option(
             names = "--witness",
@@ -88,14 +97,15 @@ public final class InitCommand extends SetupCommand {
             names = "--client-name",
             paramLabel = "HOST",
             split = ",",
-            description = "another name for the certificates, such as a load balancer's")
+            description =
+                    "another name for the certificates, such as a load balancer's. Without --haproxy-address, HAProxy's ports 5000 and 5001 then listen on all addresses")
     private List<String> clientNames = new ArrayList<>();
 
     @Option(
             names = "--haproxy-address",
             paramLabel = "ADDRESS",
             description =
-                    "where HAProxy listens, such as a virtual address or 0.0.0.0 (default: 127.0.0.1)")
+                    "where HAProxy listens, such as a virtual address or 0.0.0.0 (default: 127.0.0.1, but see --client-name)")
     private @Nullable String haproxy;
 
     @Option(
@@ -176,22 +186,25 @@ public final class InitCommand extends SetupCommand {
         if (fastFailover) {
             requireSuitsFastFailover(layout);
         }
+        Edition chosen = edition == null ? Edition.UNNAMED : Defaults.edition("--edition", edition);
+        Clients applications =
+                new Clients(
+                        clients,
+                        clientNames,
+                        Objects.requireNonNullElse(database, name),
+                        role,
+                        Optional.ofNullable(haproxy),
+                        Optional.ofNullable(maxReadLag));
         Description cluster =
                 new Description(
                         name,
                         layout,
-                        new Clients(
-                                clients,
-                                clientNames,
-                                Objects.requireNonNullElse(database, name),
-                                role,
-                                Optional.ofNullable(haproxy),
-                                Optional.ofNullable(maxReadLag)),
+                        applications,
                         new Description.Options(
                                 Optional.ofNullable(backups),
                                 restCertificates,
                                 fastFailover,
-                                Edition.SECOND,
+                                Defaults.ofNewCluster(chosen, applications),
                                 Optional.ofNullable(adopt)
                                         .map(text -> Adoption.parse("--adopt", text))),
                         Revision.first());
@@ -215,6 +228,10 @@ public final class InitCommand extends SetupCommand {
                             "Warning: group %d has only one machine, so no standby can take over from it."
                                     .formatted(group));
         }
+        printNextSteps(cluster, directory);
+    }
+
+    private void printNextSteps(Description cluster, ClusterDirectory directory) {
         print(
                 "Run that script. Or copy each bundle to its machine, and run this there as root: kumkictl install NAME.kumki");
         cluster.options()
@@ -232,6 +249,15 @@ public final class InitCommand extends SetupCommand {
                                         .distinct()
                                         .collect(Collectors.joining(", ")),
                                 directory.path().resolve("clients")));
+        if (!ClientFiles.endLongWork(cluster.options().defaults())) {
+            print(
+                    "Without HAProxy, a client can wait 15 minutes for a dead machine. The strings that end in _WITH_TIMEOUT wait 10 s, but end long work.");
+        }
+        if (edition == null) {
+            print(
+                    "The cluster has the defaults of edition %s. Name an edition in scripts: the newest is --edition %s (docs/reference/editions.md)."
+                            .formatted(Edition.UNNAMED, Edition.NEWEST));
+        }
         print(
                 "Keep a copy of %s in a safe place, away from these machines. It has the CAs' keys%s."
                         .formatted(

@@ -7,6 +7,7 @@ import io.kumki.ctl.setup.ClusterDirectory;
 import io.kumki.ctl.setup.DeployScript;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.HaproxyFile;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.SiteLayout;
@@ -55,6 +56,7 @@ abstract class SetupCommand extends CtlCommand {
         if (DeployScript.isGenerated(deploy)) {
             print("  " + deploy + "  installs them all over SSH, in the right order");
         }
+        HaproxyFile.openPorts(first.cluster()).ifPresent(this::print);
         if (ClusterDirectory.limitedByCa(first)) {
             console()
                     .printError(

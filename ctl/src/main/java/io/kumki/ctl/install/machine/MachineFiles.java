@@ -6,11 +6,11 @@ import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
-import io.kumki.ctl.setup.Edition;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.MachineBundle;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
+import io.kumki.dcs.cluster.ChangedDefault;
 import io.kumki.dcs.cluster.ClusterSetting;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -61,9 +61,9 @@ public record MachineFiles(
                 bundle,
                 software,
                 request,
-                isFirstEdition(bundle)
-                        ? Map.of()
-                        : MachineSize.of(target.at(software.dataDir())).parameters(software),
+                bundle.cluster().has(ChangedDefault.TUNING)
+                        ? MachineSize.of(target.at(software.dataDir())).parameters(software)
+                        : Map.of(),
                 Optional.empty());
     }
 
@@ -76,8 +76,8 @@ public record MachineFiles(
                 bundle.withoutPreviousPasswords(), software, request, tuning, inherited);
     }
 
-    public static boolean isFirstEdition(Bundle bundle) {
-        return bundle.cluster().options().edition() == Edition.FIRST;
+    private boolean has(ChangedDefault change) {
+        return bundle.cluster().has(change);
     }
 
     /** Whether this machine may run {@code initdb}. */
@@ -142,7 +142,7 @@ public record MachineFiles(
     }
 
     private String machineDefaults() {
-        if (isFirstEdition(bundle)) {
+        if (!has(ChangedDefault.TUNING)) {
             return "";
         }
         return "  # Sized for this machine. A value from \"kumkictl edit-config -p\" overrides these.\n  default_parameters:\n"
@@ -161,11 +161,12 @@ public record MachineFiles(
 
     /** A backup's dynamic configuration may not admit the addresses of the new machines. */
     private boolean sharesRules() {
-        return !isFirstEdition(bundle) && !request.recover();
+        return has(ChangedDefault.SHARED_ACCESS_RULES) && !request.recover();
     }
 
     private String verification() {
-        return isFirstEdition(bundle) || bundle.cluster().options().backups().isEmpty()
+        return !has(ChangedDefault.VERIFIED_BACKUPS)
+                        || bundle.cluster().options().backups().isEmpty()
                 ? ""
                 : "\n  # A test restore. It needs room for a second copy of the data.\n  verify:\n    interval_hours: "
                         + VERIFICATION_HOURS;
@@ -190,11 +191,12 @@ public record MachineFiles(
                 new TreeMap<>(Map.of("use_pg_rewind", true, "parameters", parameters));
         Map<String, Object> shared = new TreeMap<>(Map.of("postgresql", server));
         shared.putAll(SiteSettings.of(bundle.cluster().layout(), bundle.machine().group()));
-        if (!bundle.cluster().options().fastFailover() && !isFirstEdition(bundle)) {
-            shared.put(ClusterSetting.PRIMARY_STALL_TIMEOUT.key(), STALL_SECONDS);
+        shared.put(ClusterSetting.EDITION.key(), bundle.cluster().edition().toString());
+        if (has(ChangedDefault.STALL_LIMIT)) {
+            shared.put(ClusterSetting.DEFAULT_STALL_TIMEOUT.key(), STALL_SECONDS);
         }
         List<String> rules = new ArrayList<>();
-        if (!isFirstEdition(bundle)) {
+        if (has(ChangedDefault.LOG_FILES)) {
             parameters.putAll(ServerLog.PARAMETERS);
         }
         inherited.ifPresent(old -> {

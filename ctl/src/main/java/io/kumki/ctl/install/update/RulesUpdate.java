@@ -9,7 +9,7 @@ import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
-import io.kumki.ctl.setup.Edition;
+import io.kumki.dcs.cluster.ChangedDefault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,7 +32,7 @@ record RulesUpdate(InstalledFiles files, Bundle bundle, Console console) {
     }
 
     private static boolean sharesRules(Bundle bundle) {
-        return bundle.cluster().options().edition() != Edition.FIRST;
+        return bundle.cluster().has(ChangedDefault.SHARED_ACCESS_RULES);
     }
 
     static String byHand(Description cluster, OptionalInt group) {

@@ -7,12 +7,13 @@ import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.ClusterDirectory;
+import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
-import io.kumki.ctl.setup.Edition;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
+import io.kumki.dcs.cluster.Edition;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -114,7 +115,11 @@ class SiteSettingsTest {
                         after,
                         new Clients(List.of(), List.of(), "shop", "app"),
                         new Description.Options(
-                                Optional.empty(), false, false, Edition.SECOND, Optional.empty()),
+                                Optional.empty(),
+                                false,
+                                false,
+                                new Defaults(Edition.NEWEST),
+                                Optional.empty()),
                         Revision.first());
         Bundle bundle =
                 new ClusterDirectory(home.resolve("shop"))
