@@ -107,7 +107,7 @@ class EarlierManualIT {
     @MethodSource("releases")
     void eachDifferenceHasAReason(String release) throws Exception {
         assumeTrue(
-                Files.exists(program(release)),
+                Files.exists(distribution(release)),
                 "NOT TESTED: run tools/deps/fetch-release " + release);
         List<String> commands = commandsOfManual(release);
         assertThat(commands).hasSizeGreaterThan(3);
@@ -164,17 +164,7 @@ class EarlierManualIT {
     }
 
     private List<String> commandsOfManual(String release) throws Exception {
-        String manual =
-                output(
-                        List.of(
-                                "git",
-                                "grep",
-                                "-h",
-                                "-A1",
-                                "kumkictl init ",
-                                release,
-                                "--",
-                                ":/*.md"));
+        String manual = Files.readString(distribution(release).resolve("manual.txt"));
         Path storage =
                 Files.writeString(
                         home.resolve("storage.conf"), "repo1-type=s3\nrepo1-s3-bucket=b\n");
@@ -201,19 +191,14 @@ class EarlierManualIT {
     }
 
     private static void runOld(String release, String words) throws Exception {
-        List<String> command = new ArrayList<>(List.of(program(release).toString()));
+        List<String> command = new ArrayList<>(List.of(distribution(release) + "/bin/kumkictl"));
         command.addAll(List.of(words.split(" ", -1)));
-        output(command);
-    }
-
-    private static Path program(String release) {
-        return Path.of("/var/tmp/kumki-release-" + release, "bin/kumkictl");
-    }
-
-    private static String output(List<String> command) throws Exception {
         Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as("%s: %s", command, output).isZero();
-        return output;
+    }
+
+    private static Path distribution(String release) {
+        return Path.of("/var/tmp/kumki-release-" + release);
     }
 }

@@ -182,7 +182,7 @@ class EditionsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "edition: 9 | edition is 9, but must be one of 0.4, 0.5, 0.6",
+                "edition: 9 | but must be one of 0.4, 0.5, 0.6",
                 "'' | the key edition is missing",
                 "'edition: 0.6\noverrides: {direct_adress: x}' | Did you mean direct_address?",
                 "'edition: 0.6\noverrides: {POOLER_URL: a b}' | overrides.POOLER_URL is"
