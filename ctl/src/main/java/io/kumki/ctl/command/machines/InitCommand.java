@@ -233,7 +233,7 @@ public final class InitCommand extends SetupCommand {
 
     private void printNextSteps(Description cluster, ClusterDirectory directory) {
         print(
-                "Run that script. Or copy each bundle to its machine, and run this there as root: kumkictl install NAME.kumki");
+                "Run the script deploy. Or copy each bundle to its machine, and run this there as root: kumkictl install NAME.kumki");
         cluster.options()
                 .adoption()
                 .ifPresent(adoption ->
@@ -255,7 +255,7 @@ public final class InitCommand extends SetupCommand {
         }
         if (edition == null) {
             print(
-                    "The cluster has the defaults of edition %s. Name an edition in scripts: the newest is --edition %s (docs/reference/editions.md)."
+                    "The cluster has the defaults of edition %s. In a script, ask for the newest one with --edition %s. See docs/reference/editions.md."
                             .formatted(Edition.UNNAMED, Edition.NEWEST));
         }
         print(
