@@ -30,6 +30,15 @@ jobs:
         with:
           fetch-depth: 0 # one test builds the last release
       - run: git config --global safe.directory "$GITHUB_WORKSPACE"
+      # The part "packaging" must build with the same JDK as a release.
+      - uses: actions/setup-java@v4
+        with:
+          distribution: temurin
+          java-version: 25
+      - name: Allow user namespaces, which some tests create as the user postgres
+        run: |
+          setting=/proc/sys/kernel/apparmor_restrict_unprivileged_userns
+          [ ! -e $setting ] || echo 0 >$setting
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run
       - uses: actions/upload-artifact@v4
