@@ -36,7 +36,7 @@ public final class Views {
     private Optional<String> initialize = Optional.of("7277694203142172922");
     private TimelineHistory history = TimelineHistory.EMPTY;
 
-    /** The cluster of the contract's example: a leader and a streaming standby. */
+    /** A leader and a streaming standby, with the names of Patroni's example cluster. */
     public static Views batman() {
         return new Views()
                 .member(member("postgresql0", 5432, "primary", Optional.empty(), 0))

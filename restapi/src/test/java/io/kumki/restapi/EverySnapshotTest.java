@@ -195,7 +195,7 @@ class EverySnapshotTest {
     }
 
     @Test
-    void whatTheLoopRefusesIsSaidInTheContractsWords() {
+    void whatTheLoopRefusesIsSaidInPatronisWords() {
         api.node.snapshot = standby();
         api.node.restartResult = Future.succeededFuture(new RestartResult.Busy("reinitialize"));
         assertRefused("/restart", "reinitialize already in progress");

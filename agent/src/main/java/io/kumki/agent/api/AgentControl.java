@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 /** Lets the REST API act on the loop; everything happens on the loop's context. */
 public final class AgentControl implements NodeControl {
 
-    /** The contract's limit for questions that a person waits for. */
+    /** The limit for a question to another member while a person waits for the answer. */
     private static final Duration ASK_LIMIT = Duration.ofSeconds(2);
 
     private final HaLoop loop;

@@ -26,8 +26,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * Where log lines go and what they look like: the contract's {@code log} section on
- * java.util.logging.
+ * Applies the configuration's {@code log} section to java.util.logging. That section sets where log lines go, and their format.
  */
 public final class LogOutput {
 

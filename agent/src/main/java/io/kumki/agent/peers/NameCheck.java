@@ -30,7 +30,7 @@ import javax.net.ssl.SSLException;
  */
 public final class NameCheck {
 
-    /** The contract's limit. */
+    /** How long the other agent has to answer. Patroni waits as long. */
     public static final Duration LIMIT = Duration.ofSeconds(3);
 
     /** How Netty says that no word of TLS came. */

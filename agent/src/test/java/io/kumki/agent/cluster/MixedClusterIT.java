@@ -21,7 +21,7 @@ class MixedClusterIT {
     private static final int SEGMENT_BYTES = 16 << 20;
 
     /**
-     * {@code wal_keep_size} of the contract's default (128 MB), and as much again for checkpoints.
+     * The default {@code wal_keep_size} of 128 MB, and as much again for checkpoints.
      */
     private static final int MAX_SEGMENTS = 16;
 

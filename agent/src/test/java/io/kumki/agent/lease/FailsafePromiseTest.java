@@ -181,7 +181,7 @@ class FailsafePromiseTest {
     }
 
     @Test
-    void isAskedForInTheWordsOfTheContract() {
+    void isAskedForInPatronisWords() {
         assertThat(FailsafeDocument.write(CALL))
                 .isEqualTo(
                         "{\"name\":\"n1\",\"conn_url\":\"postgres://n1:5432/postgres\","

@@ -75,7 +75,7 @@ class CommandDeskTest {
         assertThat(restart.result()).isEqualTo(new RestartResult.Restarted());
     }
 
-    /** The caller is told at once and in the contract's words, and may ask again. */
+    /** The caller gets Patroni's text at once, and may ask again. */
     @Test
     void aRestartOfAServerThatIsStartingIsRefusedAndTheNextOneTaken() {
         Future<RestartResult> refused = desk.restart(RESTART);

@@ -42,7 +42,7 @@ class ConfigPatchTest {
 
     @ParameterizedTest
     @MethodSource("patches")
-    void mergesAsTheContractSays(String current, String patch, String merged) throws Exception {
+    void mergesAsPatroniDoes(String current, String patch, String merged) throws Exception {
         assertThat(JSON.writeValueAsString(ConfigPatch.apply(read(current), read(patch))))
                 .isEqualTo(merged.replace('\'', '"'));
     }

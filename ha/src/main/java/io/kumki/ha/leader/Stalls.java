@@ -77,7 +77,7 @@ public final class Stalls {
                                 s.settings().defaultStallTimeout());
         Duration limit = set.isPositive() ? set : fast ? SHORT_LIMIT : ofStart;
         return switch (cause) {
-            // an error doesn't pass by waiting, and a crash with that cause hands over at once too
+            // A full or failing disk won't recover by itself, so fast failover doesn't wait.
             case STORAGE_FAILS, FULL -> fast && set.isZero() ? Duration.ZERO : limit;
             case DISK_HANGS, NO_SESSIONS -> limit;
             // the first queries of a new agent may be slow for reasons of its own

@@ -16,10 +16,10 @@ import io.kumki.ha.sync.SyncLeaveRules;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** What this member publishes about itself, in the terms of the wire contract. */
+/** What this member publishes about itself, in the terms of Patroni's member key. */
 public final class Published {
 
-    /** The version of the wire contract. Other members use it to detect features. */
+    /** The version of Patroni whose formats Kumki uses. Other members detect features by it. */
     public static final String WIRE_VERSION = "4.1.4";
 
     private Published() {}

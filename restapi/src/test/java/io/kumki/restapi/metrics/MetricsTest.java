@@ -48,7 +48,7 @@ class MetricsTest {
                     "patroni_failover_priority gauge");
 
     @Test
-    void namesTypesAndOrderAreTheContracts() {
+    void namesTypesAndOrderArePatronis() {
         String text = write(Nodes.leader());
         assertThat(
                         text.lines()

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The table of the contract's section 6, and the rules for paths and parameters. */
+/** The health checks of {@code docs/reference/rest.md}, with their paths and parameters. */
 class ProbesTest {
 
     private static final Map<String, Object> STANDBY_CLUSTER =

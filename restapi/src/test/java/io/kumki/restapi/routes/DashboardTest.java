@@ -79,7 +79,7 @@ class DashboardTest {
         assertThat(slash.header("Location")).isEqualTo("../ui");
     }
 
-    /** As for any path the contract doesn't name. */
+    /** Patroni answers them in this way for any unknown path. */
     @Test
     void headAndOptionsOfItStayHealthChecks() {
         assertThat(api.call("HEAD", "/ui", null).header("ETag")).isEmpty();

@@ -70,7 +70,7 @@ class FailoverTest {
                 "/failover; {'candidate': 'n9'}; 412; candidate does not exists",
                 "/switchover; {'leader': 7}; 400; \"leader\" must be a string",
             })
-    void refusesWithTheContractsTexts(String path, String body, int status, String text) {
+    void refusesWithPatronisTexts(String path, String body, int status, String text) {
         assertAnswer(post(path, body), status, text);
         assertThat(api.node.asked).isEmpty();
     }

@@ -7,8 +7,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tags that don't say what they seem to say. A node runs with them, as Patroni does, and they count
- * as the wire contract has it: any text is true, {@code "false"} too.
+ * Tags that don't say what they seem to say. A node runs with them, and reads them as Patroni does. Any text is true, even {@code "false"}.
  */
 public final class TagChecks {
 

@@ -16,7 +16,7 @@ final class WalProgress {
     /** Longer than the time between two observations of a server that gives no answer. */
     private static final Duration RECENT = Duration.ofSeconds(4);
 
-    /** An earlier look belongs to an earlier silence, so a difference to it proves nothing. */
+    /** Ignore older samples, because the server may have written WAL before this stall began. */
     private static final Duration COMPARABLE = Duration.ofSeconds(10);
 
     private record Look(long newestMillis, long atNanos) {}

@@ -333,7 +333,7 @@ class NodeConfigReaderTest {
     }
 
     @Test
-    void fallsBackWithAWarningWhereTheContractSaysSo() throws Exception {
+    void fallsBackWithAWarningWherePatroniDoes() throws Exception {
         NodeConfigReader.Reading reading =
                 Configs.readingWith(
                         "thread_pool_size: 2\nwatchdog: {mode: maybe}\nrestapi: {verify_client: x, certfile: /c}");
