@@ -51,12 +51,8 @@ class ArchiveIT {
             TestNode reader = cluster.nodes.get(1);
             TestNode last = cluster.nodes.get(2);
             real.writeConfig(archiving(cluster.yaml(real), archive));
-            last.writeConfig(
-                    cluster.yaml(last)
-                                    .replace(
-                                            "  pgpass:",
-                                            "  recovery_conf: {restore_command: ''}\n  pgpass:")
-                            + "\ntags: {replicatefrom: n2}\n");
+            last.set("postgresql.recovery_conf", "{restore_command: ''}");
+last.set("tags", "{replicatefrom: n2}");
             real.start();
             cluster.awaitLeader(TestCluster.HEALTHY);
             reader.start();
@@ -271,15 +267,9 @@ class ArchiveIT {
     }
 
     private static String archiving(String yaml, Path archive) {
-        String connections = "        max_connections: 50\n";
-        return yaml.replace(
-                connections,
-                connections
-                        + "        archive_mode: \"on\"\n"
-                        + "        archive_command: 'test ! -f ARCHIVE/%f && cp %p ARCHIVE/%f'\n"
-                                .replace("ARCHIVE", archive.toString())
-                        + "      recovery_conf:\n"
-                        + "        restore_command: 'cp ARCHIVE/%f %p'\n"
-                                .replace("ARCHIVE", archive.toString()));
-    }
+        return new YamlFile(yaml)
+.set(TestCluster.DCS_PARAMETERS + ".archive_mode", "'on'")
+.set(TestCluster.DCS_PARAMETERS + ".archive_command", "'test ! -f %1$s/%%f && cp %%p %1$s/%%f'".formatted(archive))
+.set("bootstrap.dcs.postgresql.recovery_conf", "{restore_command: 'cp " + archive + "/%f %p'}").text();
+}
 }

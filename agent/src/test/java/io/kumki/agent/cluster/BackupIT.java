@@ -24,7 +24,7 @@ class BackupIT {
             TestNode first = cluster.nodes.getFirst();
             TestNode second = cluster.nodes.getLast();
             // This backup can't end: it waits for WAL that never reaches the repository.
-            start(cluster, first, "\n    archive_command: 'true pgbackrest'", "");
+            start(cluster, first, "archive_command: 'true pgbackrest'", "");
             cluster.awaitLeader(LIMIT);
             Path config = start(cluster, second, "", "");
             first.execute("CREATE TABLE public.kept AS SELECT 7 AS n");
@@ -248,19 +248,12 @@ class BackupIT {
     private static void assertRestores(Path config) throws SQLException {
         try (TestCluster restored = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode copy = restored.nodes.getFirst();
-            copy.writeConfig(
-                    restored.yaml(copy)
-                            .replace(
-                                    "bootstrap:\n",
-                                    """
-                                    bootstrap:
-                                      method: backup
-                                      backup:
-                                        command: pgbackrest --config=%s --stanza=shop --pg1-path=%s --archive-mode=off restore
-                                        no_params: true
-                                        keep_existing_recovery_conf: true
-                                    """
-                                            .formatted(config, copy.data())));
+            copy.set("bootstrap.method", "backup");
+copy.set("bootstrap.backup", """
+command: pgbackrest --config=%s --stanza=shop --pg1-path=%s --archive-mode=off restore
+no_params: true
+keep_existing_recovery_conf: true
+""".formatted(config, copy.data()));
             copy.start();
             assertThat(restored.awaitLeader(LIMIT).query("SELECT n FROM public.kept"))
                     .isEqualTo("7");
@@ -290,16 +283,11 @@ class BackupIT {
                                 .formatted(cluster.home(), node.pgPort),
                         StandardOpenOption.CREATE,
                         StandardOpenOption.APPEND);
-        node.writeConfig(
-                cluster.yaml(node)
-                                .replace(
-                                        "unix_socket_directories: ''",
-                                        "unix_socket_directories: " + cluster.home() + parameters)
-                                .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n")
-                        + "\nbackup: {enabled: true, stanza: shop, config: "
-                        + config
-                        + backup
-                        + "}\n");
+        node.writeConfig(new YamlFile(cluster.yaml(node))
+.set("postgresql.parameters.unix_socket_directories", cluster.home())
+.setAll("postgresql.parameters", "{" + parameters + "}")
+.addFirst("postgresql.pg_hba", "local all all trust")
+.set("backup", "{enabled: true, stanza: shop, config: " + config + backup + "}").text());
         node.start();
         return config;
     }

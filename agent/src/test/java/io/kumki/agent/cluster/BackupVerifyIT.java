@@ -304,11 +304,8 @@ class BackupVerifyIT {
         String yaml =
                 UserSettings.applied(
                         Set.of(UserSettings.SEPARATE_WAL), cluster.yaml(node), node.dir);
-        node.writeConfig(
-                TestRepository.withBackups(yaml, node)
-                        .replace(
-                                "backup: {",
-                                "backup: {verify: {query: SELECT sound()" + verify + "}, "));
+        node.writeConfig(TestRepository.withBackups(yaml, node));
+node.set("backup.verify", "{query: SELECT sound()" + verify + "}");
         Files.writeString(
                 node.dir.resolve("pgbackrest.conf"),
                 """

@@ -34,9 +34,7 @@ class BadInputIT {
             node.writeConfig("scope: [unclosed\nname: x\n");
             assertThat(failsToStart(node)).contains("node.yml").contains("line");
             node.writeConfig(
-                    cluster.yaml(node)
-                            .replace("name: n1", "name: ''")
-                            .replace("listen: 127.0.0.1:" + node.restPort, "listen: nowhere"));
+                    new YamlFile(cluster.yaml(node)).set("name", "''").set("restapi.listen", "nowhere").text());
             String log = failsToStart(node);
             assertThat(log).contains("restapi.listen").contains("nowhere").contains("name");
             assertThat(log).doesNotContain("\tat ");
@@ -49,17 +47,16 @@ class BadInputIT {
     void aDataDirectoryThatWillNotDoIsNamedWithTheRemedy() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();
-            String yaml = cluster.yaml(node);
-            String own = node.data().toString();
-            node.writeConfig(yaml.replace("data_dir: " + own, "data_dir: /kumki-it/data"));
+            
+            node.set("postgresql.data_dir", "/kumki-it/data");
             assertThat(failsToStart(node))
                     .contains("can't be made in /, which belongs to root", "install -d -o");
-            node.writeConfig(yaml.replace("data_dir: " + own, "data_dir: /usr"));
+            node.set("postgresql.data_dir", "/usr");
             assertThat(failsToStart(node)).contains("it belongs to root", "chown -R");
-            node.writeConfig(yaml.replace("data_dir: " + own, "data_dir: /etc/passwd/data"));
+            node.set("postgresql.data_dir", "/etc/passwd/data");
             assertThat(failsToStart(node)).contains("/etc/passwd is no directory");
-            node.writeConfig(yaml);
-            Files.createDirectories(node.data());
+            node.set("postgresql.data_dir", node.data());
+Files.createDirectories(node.data());
             Files.writeString(node.data().resolve("PG_VERSION"), "13\n");
             assertThat(failsToStart(node))
                     .contains("holds a cluster of PostgreSQL 13, but the program is PostgreSQL 15")
@@ -150,7 +147,7 @@ class BadInputIT {
             first.start();
             cluster.awaitLeader(LIMIT);
             TestNode twin = cluster.nodes.getLast();
-            twin.writeConfig(cluster.yaml(twin).replace("name: n2", "name: n1"));
+            twin.set("name", "n1");
             assertThat(failsToStart(twin))
                     .contains("Can't start; there is already a node named 'n1' running");
             assertThat(first.leads()).isTrue();
@@ -165,12 +162,13 @@ class BadInputIT {
         try (TestCluster cluster = TestCluster.prepare(2, settings)) {
             TestNode first = cluster.nodes.getFirst();
             TestNode copy = cluster.nodes.getLast();
-            String hidden = "connect_address: 127.0.0.1:" + FreePort.next() + "\netcd3:";
-            first.writeConfig(hide(cluster.yaml(first), hidden));
+            String hidden = "127.0.0.1:" + FreePort.next();
+first.set("restapi.connect_address", hidden);
             first.start();
             cluster.awaitLeader(LIMIT);
             LiveFiles.copyTree(first.data(), copy.data());
-            copy.writeConfig(hide(cluster.yaml(copy), hidden).replace("name: n2", "name: n1"));
+            copy.set("restapi.connect_address", hidden);
+copy.set("name", "n1");
 
             assertThat(failsToStart(copy))
                     .contains("rule=identity.waits-for-lease")
@@ -181,9 +179,7 @@ class BadInputIT {
         }
     }
 
-    private static String hide(String yaml, String address) {
-        return yaml.replaceFirst("connect_address: \\S+\\s+etcd3:", address);
-    }
+    
 
     @Test
     void secondAgentOnOneDataDirectoryEndsItselfAndTouchesNothing() throws Exception {
@@ -194,9 +190,10 @@ class BadInputIT {
             Optional<Long> server = first.postmaster();
             String yaml = Files.readString(first.config());
             TestNode again = cluster.nodes.getLast();
-            again.writeConfig(
-                    yaml.replace("name: n1", "name: zz")
-                            .replace(":" + first.restPort, ":" + again.restPort));
+            again.writeConfig(yaml);
+again.set("name", "zz");
+again.set("restapi.listen", "127.0.0.1:" + again.restPort);
+again.set("restapi.connect_address", "127.0.0.1:" + again.restPort);
             again.runtimeDirectory(first.dir);
             assertThat(failsToStart(again))
                     .contains("postgresql.data_dir = " + first.data())

@@ -47,9 +47,7 @@ class BrokenSwitchoverIT {
             TestNode candidate = cluster.nodes.getLast();
             Path hold = leader.dir.resolve("hold");
             String waits = "sh -c 'while test -f %s; do sleep 0.1; done'".formatted(hold);
-            leader.writeConfig(
-                    cluster.yaml(leader)
-                            .replace("  pgpass:", "  before_stop: " + waits + "\n  pgpass:"));
+            leader.set("postgresql.before_stop", waits);
             leader.start();
             cluster.awaitLeader(TestCluster.HEALTHY);
             candidate.start();

@@ -44,7 +44,7 @@ class CertificateRenewalIT {
                                             + "/postgres?sslmode=require",
                                     "app",
                                     "app")) {
-                node.writeConfig(yaml.replace("ssl: true", "ssl: false"));
+                node.writeConfig(new YamlFile(yaml).set("postgresql.parameters.ssl", false).text());
 
                 mount(keys, "new", "old");
                 Await.until(
@@ -75,14 +75,9 @@ class CertificateRenewalIT {
 
     private String withTls(String yaml, TestKeys keys) {
         String files = keys.file("current/tls");
-        return yaml.replaceFirst(
-                                "(?m)^restapi:.*\\R",
-                                "$0  certfile: %1$s.crt\n  keyfile: %1$s.key\n  cafile: %2$s\n"
-                                        .formatted(files, keys.file("ca.crt")))
-                        .replace(
-                                "    shared_buffers: 16MB\n",
-                                "    shared_buffers: 16MB\n    ssl: true\n    ssl_cert_file: %1$s.crt\n    ssl_key_file: %1$s.key\n"
-                                        .formatted(files))
+        return new YamlFile(yaml)
+.setAll("restapi", "{certfile: %1$s.crt, keyfile: %1$s.key, cafile: %2$s}".formatted(files, keys.file("ca.crt")))
+.setAll("postgresql.parameters", "{ssl: true, ssl_cert_file: %1$s.crt, ssl_key_file: %1$s.key}".formatted(files)).text()
                 + "\npgbouncer: {enabled: true, listen: '127.0.0.1:"
                 + poolerPort
                 + "'}\n";

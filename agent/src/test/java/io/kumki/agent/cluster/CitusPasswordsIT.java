@@ -53,8 +53,7 @@ class CitusPasswordsIT {
                                     .contains("group 2 doesn't take part, or has another"));
             assertThat(ctl.exits(1, "passwords rotate --group 1 --force")).contains("--all-groups");
             assertThat(workFrom(nodes, "postgres", TestNode.PASSWORD)).isTrue();
-            nodes.get(2)
-                    .writeConfig(Files.readString(nodes.get(2).config()).replace("another", NEXT));
+            giveNext(nodes.get(2), NEXT);
             ctl.exits(0, "reload --force");
             citus.await(
                     "equal passwords",
@@ -71,12 +70,9 @@ class CitusPasswordsIT {
         }
     }
 
-    private static void giveNext(TestNode node, String password) throws Exception {
-        node.writeConfig(
-                Files.readString(node.config())
-                        .replaceAll(
-                                "username: (postgres|replicator),",
-                                "$0 next_password: " + password + ","));
+    private static void giveNext(TestNode node, String password) {
+node.set("postgresql.authentication.superuser.next_password", password);
+node.set("postgresql.authentication.replication.next_password", password);
     }
 
     /** Each node logs in to all the others as this role. */

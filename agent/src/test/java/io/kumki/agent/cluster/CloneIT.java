@@ -39,20 +39,9 @@ class CloneIT {
                             "hang",
                             "echo $$ > %1$s.new; mv %1$s.new %1$s; sleep 600; echo never"
                                     .formatted(pid));
-            node.writeConfig(
-                    cluster.yaml(node)
-                            .replace(
-                                    "  parameters:\n    unix",
-                                    """
-                                    create_replica_methods: [hang, basebackup]
-                                    hang: {command: %s}
-                                    basebackup: [{max-rate: 4M}, {checkpoint: fast}]
-                                    parameters:
-                                      unix\
-                                    """
-                                            .formatted(hanging)
-                                            .indent(2)
-                                            .stripTrailing()));
+            node.set("postgresql.create_replica_methods", "[hang, basebackup]");
+node.set("postgresql.hang", "{command: " + hanging + "}");
+node.set("postgresql.basebackup", "[{max-rate: 4M}, {checkpoint: fast}]");
             node.start();
             Await.until("the hanging method", LIMIT, () -> Files.exists(pid), cluster::describe);
 
@@ -120,13 +109,8 @@ class CloneIT {
                                     + failing.data()
                                     + "/base; head -c 5000000 /dev/zero | tr '\\0' x;"
                                     + " echo the repository is gone >&2; exit 5");
-            failing.writeConfig(
-                    cluster.yaml(failing)
-                            .replace(
-                                    "  initdb:\n",
-                                    "  method: mine\n  mine: {command: "
-                                            + restore
-                                            + "}\n  initdb:\n"));
+            failing.set("bootstrap.method", "mine");
+failing.set("bootstrap.mine", "{command: " + restore + "}");
             failing.start();
             Await.until(
                     "the failing agent's end",

@@ -60,13 +60,7 @@ class DashboardIT {
     }
 
     private void startWithPassword(TestNode node) {
-        node.writeConfig(
-                cluster.yaml(node)
-                        .replace(
-                                "restapi:\n",
-                                "restapi:\n  authentication: {username: admin, password: '"
-                                        + PASSWORD
-                                        + "'}\n"));
+        node.set("restapi.authentication", "{username: admin, password: '" + PASSWORD + "'}");
         node.start();
     }
 

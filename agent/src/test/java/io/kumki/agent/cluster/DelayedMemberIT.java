@@ -95,7 +95,7 @@ class DelayedMemberIT {
     }
 
     private void losesItsDelay(TestNode delayed) {
-        delayed.writeConfig(site.yaml(delayed) + DELAYED.replace("1h", "0"));
+        delayed.set("postgresql.recovery_conf.recovery_min_apply_delay", 0);
         assertThat(delayed.send("POST", "/reload", "").orElseThrow().statusCode()).isEqualTo(202);
         Await.until(
                 "the delay to be gone",

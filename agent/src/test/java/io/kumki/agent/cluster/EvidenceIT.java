@@ -38,7 +38,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class EvidenceIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
-    private static final String RULE = "- host all all 127.0.0.1/32 scram-sha-256";
+    
 
     private final WatchedCluster watched = new WatchedCluster(2, EtcdProcess.single());
     private final TestCluster cluster = watched.cluster;
@@ -129,7 +129,7 @@ class EvidenceIT {
         String good = Files.readString(second.config());
         reload(
                 second,
-                good.replace("  pg_hba:\n", "  default_parameters: {work_mem: 9MB}\n  pg_hba:\n"));
+                new YamlFile(good).set("postgresql.default_parameters", "{work_mem: 9MB}"));
         Await.until(
                 "its value",
                 LIMIT,
@@ -152,9 +152,9 @@ class EvidenceIT {
     void anAccessRuleThatTheStandbyOrBothLack() throws Exception {
         letTheApplicationBeSeen();
         letThePoolersClientBeSeen();
-        String narrow = "- host all postgres,rewinder,kumki_pooler 127.0.0.1/32 scram-sha-256";
+        
         String ofSecond = Files.readString(second.config());
-        reload(second, ofSecond.replace(RULE, narrow));
+        reload(second, withoutApplications(ofSecond));
         watched.awaitEvidence("pg_hba.conf on n2 lacks the leader's rule", "failover", "at_risk");
         assertThat(kumkictl.exits(0, "rehearse")).contains("Warning: pg_hba.conf on n2 lacks");
 
@@ -164,16 +164,20 @@ class EvidenceIT {
                 "at_risk");
 
         String ofFirst = Files.readString(first.config());
-        reload(first, ofFirst.replace(RULE, narrow));
+        reload(first, withoutApplications(ofFirst));
         watched.awaitEvidence("clients: n1", "write", "at_risk");
         reload(first, ofFirst);
         reload(second, ofSecond);
         watched.awaitNoProblem();
     }
 
-    @Test
-    @Order(5)
-    void aStandbyWithoutTheRepository() throws Exception {
+    private static YamlFile withoutApplications(String yaml) {
+return new YamlFile(yaml).removeItem("postgresql.pg_hba", TestCluster.ADMITS_ALL).addLast("postgresql.pg_hba", "host all postgres,rewinder,kumki_pooler 127.0.0.1/32 scram-sha-256");
+}
+
+@Test
+@Order(5)
+void aStandbyWithoutTheRepository() throws Exception {
         Path config = second.dir.resolve("pgbackrest.conf");
         String good = Files.readString(config);
         Files.writeString(config, good.replace("/repo\n", "/elsewhere\n"));
@@ -260,10 +264,10 @@ class EvidenceIT {
         String good = Files.readString(first.config());
         reload(
                 first,
-                good.replace("rewinder, password: test-Passw0rd", "rewinder, password: outdated"));
+                new YamlFile(good).set("postgresql.authentication.rewind.password", "outdated"));
         watched.awaitEvidence("n1 couldn't rewind from n2", "failover", "at_risk");
         // without a role of its own, it rewinds as the superuser
-        reload(first, good.replaceFirst(" +rewind: .*\n", ""));
+        reload(first, new YamlFile(good).remove("postgresql.authentication.rewind"));
         watched.awaitNoProblem();
         reload(first, good);
     }

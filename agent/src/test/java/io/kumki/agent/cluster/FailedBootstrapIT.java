@@ -41,7 +41,7 @@ class FailedBootstrapIT {
         String noise = "i=0; while [ $i -lt 200 ]; do head -c 65536 /dev/zero | tr '\\0' x; ";
         String command = script("noisy", noise + "i=$((i+1)); done; echo no backup >&2; exit 3");
 
-        bootstrapsWith("method: noisy\n  noisy:\n    command: " + command);
+        bootstrapsWith("method: noisy\nnoisy:\n  command: " + command);
 
         givesUp("bootstrap method noisy failed: exit code 3: no backup");
         assertThat(Files.size(n1.log())).isLessThan(1_000_000);
@@ -65,7 +65,7 @@ class FailedBootstrapIT {
 
     private void aMethodThatHangsIsBrokenOffByTheEndOfItsAgent(TestNode n2) throws Exception {
         String command = script("hangs", "sleep 3600 & echo $! > $0.new; mv $0.new $0.pid; wait");
-        bootstrapsWith("method: hangs\n  hangs:\n    command: " + command);
+        bootstrapsWith("method: hangs\nhangs:\n  command: " + command);
         Path child = n1.dir.resolve("hangs.pid");
         Await.until("the method", LIMIT, () -> Files.exists(child), n1::logTail);
         n2.start();
@@ -85,8 +85,7 @@ class FailedBootstrapIT {
     }
 
     private void bootstrapsWith(String setting) {
-        n1.writeConfig(
-                cluster.yaml(n1).replaceFirst("(?m)^bootstrap:$", "bootstrap:\n  " + setting));
+        n1.writeConfig(new YamlFile(cluster.yaml(n1)).setAll("bootstrap", setting).text());
         n1.start();
     }
 

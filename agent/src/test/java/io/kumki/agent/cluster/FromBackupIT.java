@@ -110,7 +110,7 @@ class FromBackupIT {
     /** Its first wait of 30 s passes during the other tests. */
     private void startWithoutRepository() throws IOException {
         patient = node("patient");
-        edit(patient.config(), "backup: {", "backup: {stanza: it, ");
+        patient.set("backup.stanza", "it");
         Files.createFile(cluster.home().resolve("unreadable"));
         edit(patient.dir.resolve("pgbackrest.conf"), "/repo\n", "/unreadable\n");
         patient.start();
@@ -158,15 +158,15 @@ class FromBackupIT {
     @Order(1)
     void aCloneThatCouldWriteToItsSourceIsRefused() throws Exception {
         TestNode clone = node("careless", CLONE, "path: " + repository);
-        edit(clone.config(), "backup: {", "backup: {stanza: it, ");
+        clone.set("backup.stanza", "it");
         assertThat(refusal(clone)).contains("a clone needs an unused stanza");
 
         Path own =
                 Files.writeString(
                         clone.dir.resolve("own.conf"),
                         "archive_command = 'pgbackrest --stanza=it archive-push %p'\n");
-        edit(clone.config(), "enabled: true", "enabled: false");
-        edit(clone.config(), "\npostgresql:\n", "\npostgresql:\n  custom_conf: " + own + "\n");
+        clone.set("backup.enabled", false);
+        clone.set("postgresql.custom_conf", own);
         assertThat(refusal(clone)).contains("this member has an archive_command");
     }
 
@@ -174,7 +174,7 @@ class FromBackupIT {
     @Order(1)
     void aWrongPassphraseGivesNoEmptyDatabase() throws Exception {
         TestNode node = node("locked");
-        edit(node.config(), "backup: {", "backup: {stanza: it, ");
+        node.set("backup.stanza", "it");
         node.environment(
                 Map.of(
                         "PGBACKREST_REPO1_CIPHER_TYPE",
@@ -210,11 +210,11 @@ class FromBackupIT {
         Path away = Files.move(segment, cluster.home().resolve("segment"));
         try {
             TestNode clone = node("gap", CLONE, "accept_gap: false");
-            edit(clone.config(), "enabled: true", "enabled: false");
+            clone.set("backup.enabled", false);
             assertThat(refusal(clone))
                     .contains("the archived WAL has a gap", "The last commit before it");
 
-            edit(clone.config(), "accept_gap: false", "accept_gap: true");
+            clone.set("bootstrap.from_backup.accept_gap", true);
             assertThat(rowsAfterStart(clone)).isEqualTo("1,2");
             assertThat(clone.query("SHOW archive_mode")).isEqualTo("off");
             assertThat(clone.data().resolve("pg_wal/archive_status"))
@@ -276,8 +276,8 @@ class FromBackupIT {
         variables.put("PATH", cluster.home().resolve("bin") + ":" + System.getenv("PATH"));
         node.environment(variables);
         node.writeConfig(
-                TestRepository.withBackups(cluster.yaml(node), node)
-                        .replace("scope: it", "scope: " + name));
+                TestRepository.withBackups(cluster.yaml(node), node));
+node.set("scope", name);
         return node;
     }
 
@@ -285,7 +285,7 @@ class FromBackupIT {
         TestNode node = node(name);
         node.writeConfig(RecoveryManual.applied(section, Files.readString(node.config()), keys));
         if (section.equals(RECOVERY)) {
-            edit(node.config(), "backup: {", "backup: {stanza: it, ");
+            node.set("backup.stanza", "it");
         }
         return node;
     }
@@ -318,7 +318,8 @@ class FromBackupIT {
     }
 
     private static void edit(Path file, String old, String replacement) throws IOException {
-        Files.writeString(file, Files.readString(file).replace(old, replacement));
+        assertThat(file).content().contains(old);
+Files.writeString(file, Files.readString(file).replace(old, replacement));
     }
 
     private List<Path> segments() throws IOException {

@@ -44,11 +44,7 @@ class FullDiskIT {
             TestNode other = cluster.nodes.getLast();
             Path ballast = volume.get().resolve("ballast");
             Files.write(ballast, new byte[BALLAST_BYTES]);
-            full.writeConfig(
-                    cluster.yaml(full)
-                            .replace(
-                                    "- no-sync",
-                                    "- no-sync\n    - waldir: " + volume.get().resolve("wal")));
+            full.edit(file -> file.addLast("bootstrap.initdb", "waldir: " + volume.get().resolve("wal")));
             full.start();
             assertThat(cluster.awaitLeader(LIMIT)).isEqualTo(full);
             other.start();

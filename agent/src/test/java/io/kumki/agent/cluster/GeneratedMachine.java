@@ -69,15 +69,11 @@ final class GeneratedMachine {
                 backups,
                 "lock-path=%1$s/locks\nlog-path=%1$s\nspool-path=%1$s\n".formatted(node.dir),
                 StandardOpenOption.APPEND);
-        node.writeConfig(
-                relocated("etc/kumki/kumki.yml")
-                        .replace(
-                                "\n  parameters:\n",
-                                "\n  pgpass: %1$s/pgpass\n  parameters:\n    unix_socket_directories: %1$s\n"
-                                        .formatted(node.dir))
-                        .replace(
-                                "\nbackup:\n",
-                                "\nwatchdog: {mode: off}\nbackup:\n  config: " + backups + "\n"));
+        node.writeConfig(relocated("etc/kumki/kumki.yml"));
+node.set("postgresql.pgpass", node.dir.resolve("pgpass"));
+node.set("postgresql.parameters.unix_socket_directories", node.dir);
+node.set("watchdog", "{mode: off}");
+node.set("backup.config", backups);
         node.start();
     }
 

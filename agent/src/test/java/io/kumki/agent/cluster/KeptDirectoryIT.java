@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class KeptDirectoryIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);
-    private static final String REMOVES = "      remove_data_directory_on_";
+    private static final String REMOVES = "bootstrap.dcs.postgresql.remove_data_directory_on_";
 
     /** A cluster that removes nothing, and the lines of its configuration that matter here. */
     private static TestCluster cluster(boolean rewind) throws Exception {
@@ -24,14 +24,8 @@ class KeptDirectoryIT {
         Path broken = Files.writeString(cluster.home().resolve("rewind"), BROKEN_REWIND);
         Files.setPosixFilePermissions(broken, PosixFilePermissions.fromString("rwx------"));
         for (TestNode node : cluster.nodes) {
-            node.writeConfig(
-                    cluster.yaml(node)
-                            .replace(REMOVES + "rewind_failure: true\n", "")
-                            .replace(REMOVES + "diverged_timelines: true\n", "")
-                            .replace("use_pg_rewind: true", "use_pg_rewind: " + rewind)
-                            .replace(
-                                    "  pgpass:",
-                                    "  bin_name: {pg_rewind: " + broken + "}\n  pgpass:"));
+            node.edit(file -> file.remove(REMOVES + "rewind_failure").remove(REMOVES + "diverged_timelines")
+.set("bootstrap.dcs.postgresql.use_pg_rewind", rewind).set("postgresql.bin_name", "{pg_rewind: " + broken + "}"));
             node.start();
         }
         cluster.awaitHealthy();

@@ -81,11 +81,7 @@ class LeaseGuardIT {
     private static void renameServer(TestCluster cluster, TestNode node) throws IOException {
         Path named = node.dir.resolve("pg-of-lease-guard-it");
         Files.createSymbolicLink(named, Path.of(InstalledPostgres.BIN + "/postgres"));
-        String places = "  bin_dir: " + InstalledPostgres.BIN + "\n";
-        node.writeConfig(
-                cluster.yaml(node)
-                        .replace(places, places + "  bin_name: {postgres: " + named + "}\n"));
-        assertThat(node.config()).content().contains("bin_name");
+        node.set("postgresql.bin_name", "{postgres: " + named + "}");
     }
 
     @Test

@@ -72,9 +72,7 @@ final class LivedIn {
 
     /** For a restore in place, which refuses tablespaces. */
     static String withParameters(String yaml) {
-        return yaml.replaceFirst(
-                "( *)max_connections: 50",
-                "$0\n$1wal_level: logical\n$1max_prepared_transactions: 2");
+        return new YamlFile(yaml).setAll(TestCluster.DCS_PARAMETERS, "{wal_level: logical, max_prepared_transactions: 2}").text();
     }
 
     /** Checks that exactly these entries of the fingerprint have changed since the last check. */

@@ -68,8 +68,8 @@ class NewestVersionsIT {
                             "PATH",
                             NewestPrograms.PGBACKREST.getParent() + ":" + System.getenv("PATH")));
             node.writeConfig(
-                    TestRepository.withBackups(LivedIn.withParameters(cluster.yaml(node)), node)
-                            .replace(InstalledPostgres.BIN, programs + "/" + OLD + "/bin"));
+                    TestRepository.withBackups(LivedIn.withParameters(cluster.yaml(node)), node));
+node.set("postgresql.bin_dir", programs + "/" + OLD + "/bin");
             // on a busy machine, a short transaction can take seconds
             poolers.enable(
                     node,

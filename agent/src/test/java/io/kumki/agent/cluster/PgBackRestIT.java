@@ -69,17 +69,11 @@ class PgBackRestIT {
 
     /** The server archives, and pgBackRest reaches it through a socket. */
     private static String archiving(TestCluster cluster, TestNode node, String backrest) {
-        return cluster.yaml(node)
-                .replace(
-                        "unix_socket_directories: ''",
-                        "unix_socket_directories: "
-                                + cluster.home().resolve("s")
-                                + "\n    archive_mode: 'on'\n    archive_command: '"
-                                + backrest
-                                + " --pg1-path="
-                                + node.data()
-                                + " archive-push %p'")
-                .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n");
+        return new YamlFile(cluster.yaml(node))
+.set("postgresql.parameters.unix_socket_directories", cluster.home().resolve("s"))
+.set("postgresql.parameters.archive_mode", "'on'")
+.set("postgresql.parameters.archive_command", "'" + backrest + " --pg1-path=" + node.data() + " archive-push %p'")
+.addFirst("postgresql.pg_hba", "local all all trust").text();
     }
 
     private static void backrest(TestCluster cluster, String backrest, String... arguments)
@@ -131,21 +125,14 @@ class PgBackRestIT {
             String system = leader.json("/patroni").path("database_system_identifier").asText();
 
             TestNode fresh = restored.nodes.getFirst();
-            fresh.writeConfig(
-                    restored.yaml(fresh)
-                            .replace(
-                                    "  initdb:\n",
-                                    """
-                                      method: pitr
-                                      pitr:
-                                        command: >-
-                                          %s --pg1-path=%s --type=time --target="%s"
-                                          --target-action=promote --archive-mode=off restore
-                                        no_params: true
-                                        keep_existing_recovery_conf: true
-                                      initdb:
-                                    """
-                                            .formatted(backrest, fresh.data(), target)));
+            fresh.set("bootstrap.method", "pitr");
+fresh.set("bootstrap.pitr", """
+command: >-
+  %s --pg1-path=%s --type=time --target="%s"
+  --target-action=promote --archive-mode=off restore
+no_params: true
+keep_existing_recovery_conf: true
+""".formatted(backrest, fresh.data(), target));
             fresh.start();
             assertThat(restored.awaitLeader(LIMIT)).isSameAs(fresh);
 
@@ -164,25 +151,16 @@ class PgBackRestIT {
             throws IOException {
         TestNode replica = cluster.addNode("n2");
         String own = backrest + " --pg1-path=" + replica.data();
-        replica.writeConfig(
-                cluster.yaml(replica)
-                        .replace(
-                                "  parameters:\n    unix",
-                                """
-                                create_replica_methods: [pgbackrest, basebackup]
-                                pgbackrest:
-                                  command: %1$s --type=standby --delta restore
-                                  keep_data: true
-                                  no_params: true
-                                basebackup: {checkpoint: fast}
-                                recovery_conf:
-                                  restore_command: '%1$s archive-get %%f "%%p"'
-                                parameters:
-                                  unix\
-                                """
-                                        .formatted(own)
-                                        .indent(2)
-                                        .stripTrailing()));
+        replica.edit(file -> file.setAll("postgresql", """
+create_replica_methods: [pgbackrest, basebackup]
+pgbackrest:
+  command: %1$s --type=standby --delta restore
+  keep_data: true
+  no_params: true
+basebackup: {checkpoint: fast}
+recovery_conf:
+  restore_command: '%1$s archive-get %%f "%%p"'
+""".formatted(own)));
         replica.start();
         cluster.awaitHealthy();
         assertThat(Files.readString(replica.log()))

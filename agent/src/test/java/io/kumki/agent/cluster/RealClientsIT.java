@@ -84,18 +84,13 @@ class RealClientsIT {
 
     private void start() throws Exception {
         for (TestNode node : cluster.nodes) {
-            node.writeConfig(
-                    cluster.yaml(node)
-                                    .replace(InstalledPostgres.BIN, SERVERS + "/15/bin")
-                                    .replaceAll(
-                                            "username: \\w+,",
-                                            "$0 next_password: " + NEXT_PASSWORD + ",")
-                                    .replaceFirst(
-                                            "( *)max_connections: 50",
-                                            "$0\n$1wal_level: logical\n$1max_standby_streaming_delay: -1\n$1wal_retrieve_retry_interval: 500")
-                            + "\ndumps: {directory: "
-                            + Files.createDirectories(cluster.home().resolve("dumps"))
-                            + ", filter: app}\n");
+            Path dumps = Files.createDirectories(cluster.home().resolve("dumps"));
+node.set("dumps", "{directory: " + dumps + ", filter: app}");
+node.set("postgresql.bin_dir", SERVERS + "/15/bin");
+node.edit(file -> file.setAll(TestCluster.DCS_PARAMETERS, "{wal_level: logical, max_standby_streaming_delay: -1, wal_retrieve_retry_interval: 500}"));
+for (String role : List.of("superuser", "replication", "rewind")) {
+node.set("postgresql.authentication." + role + ".next_password", NEXT_PASSWORD);
+}
             // on a busy machine, a short transaction can take seconds
             poolers.enable(node, "program: " + PGBOUNCER, "hold_timeout: 60", "drain_timeout: 10");
             node.start();

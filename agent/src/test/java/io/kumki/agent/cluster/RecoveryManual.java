@@ -24,9 +24,14 @@ final class RecoveryManual {
 
     /** Adds the section's setting and further keys of it to a member's configuration. */
     static String applied(String heading, String yaml, String... keys) throws IOException {
-        return yaml.replace(
-                "bootstrap:\n",
-                block(heading, "yaml").replace("stanza: shop", "stanza: it")
-                        + String.join("\n", keys).indent(4));
+        YamlFile section = new YamlFile(block(heading, "yaml"));
+YamlFile file = new YamlFile(yaml).setAll("bootstrap", section.value("bootstrap"));
+if (section.text().contains("stanza:")) {
+file.set("bootstrap.from_backup.stanza", "it");
+}
+for (String key : keys) {
+file.setAll("bootstrap.from_backup", key);
+}
+return file.text();
     }
 }

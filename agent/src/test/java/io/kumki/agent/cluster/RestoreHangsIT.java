@@ -22,12 +22,7 @@ class RestoreHangsIT {
             TestNode node = cluster.addNode("n2");
             Path pid = cluster.home().resolve("restore-pid");
             String usual = cluster.yaml(node);
-            node.writeConfig(
-                    usual.replace(
-                            "  pgpass:",
-                            "  recovery_conf: {restore_command: '"
-                                    + "echo $$ > %1$s.new; mv %1$s.new %1$s".formatted(pid)
-                                    + "; exec sleep 600'}\n  pgpass:"));
+            node.set("postgresql.recovery_conf", "{restore_command: 'echo $$ > %1$s.new; mv %1$s.new %1$s; exec sleep 600'}".formatted(pid));
             node.start();
             // the agent asks the archive for a later timeline first, for 10 s at most
             Await.until(
@@ -70,13 +65,7 @@ class RestoreHangsIT {
             String hangsOnce =
                     "test -e %s && test ! -e %s && echo $$ > %2$s && exec sleep 600; false"
                             .formatted(PromotionMarker.NAME, pid);
-            node.writeConfig(
-                    cluster.yaml(node)
-                            .replace(
-                                    "  pgpass:",
-                                    "  recovery_conf: {restore_command: '"
-                                            + hangsOnce
-                                            + "'}\n  pgpass:"));
+            node.set("postgresql.recovery_conf", "{restore_command: '" + hangsOnce + "'}");
             node.start();
             cluster.awaitHealthy();
             assertThat(leader.stop()).isZero();

@@ -235,18 +235,10 @@ class RoutineChangesIT {
                 0,
                 "install %s/pg-5.kumki --root %s --recover --bin-dir /pg --data-dir /data --pooler"
                         .formatted(directory, other));
-        String rules =
-                group(
-                        "(\n  pg_hba:\n(?:    - .*\n)+)",
-                        Files.readString(other.resolve("etc/kumki/kumki.yml")));
-        Files.writeString(
-                second.node.config(),
-                Files.readString(second.node.config())
-                        .replace("\npostgresql:\n", "\npostgresql:" + rules)
-                        .replace(
-                                "\nbootstrap:\n", "\nbootstrap:\n  from_backup: {mode: recovery}\n")
-                        .replaceAll("(?m)^  (initdb|post_bootstrap):.*\n", ""));
-        TestNode.signal("HUP", second.node.agentPid());
+        YamlFile recovering = new YamlFile(Files.readString(other.resolve("etc/kumki/kumki.yml")));
+second.node.edit(file -> file.set("postgresql.pg_hba", recovering.value("postgresql.pg_hba"))
+.set("bootstrap.from_backup", "{mode: recovery}").remove("bootstrap.initdb").remove("bootstrap.post_bootstrap"));
+TestNode.signal("HUP", second.node.agentPid());
         String add = "application add all --database replication --network 10.0.4.0/24";
         Await.until(
                 "the machine's own rules",

@@ -65,14 +65,10 @@ class RoutineIT {
     private LivedIn start() throws Exception {
         LivedIn shop = livesWithoutAnAgent();
         for (TestNode node : cluster.nodes) {
-            node.writeConfig(
-                    LivedIn.withTablespace(cluster.yaml(node), node)
-                            .replaceAll(
-                                    "username: (postgres|rewinder),",
-                                    "$0 next_password: " + NEXT + ",")
-                            .replaceFirst(
-                                    "( *)max_connections: 50",
-                                    "$0\n$1wal_retrieve_retry_interval: 500"));
+            node.writeConfig(LivedIn.withTablespace(cluster.yaml(node), node));
+node.set("postgresql.authentication.superuser.next_password", NEXT);
+node.set("postgresql.authentication.rewind.next_password", NEXT);
+node.set(TestCluster.DCS_PARAMETERS + ".wal_retrieve_retry_interval", 500);
             Files.writeString(secret(node), node.equals(second) ? NEXT + "-mistyped" : NEXT);
             node.environment(
                     Map.of("KUMKI_REPLICATION_NEXT_PASSWORD_FILE", secret(node).toString()));

@@ -111,27 +111,14 @@ class SecretsIT {
     }
 
     private static String withSecrets(String yaml) {
-        return yaml.replaceAll(
-                        "superuser: \\{.*",
-                        "superuser: {username: postgres, password: " + SUPERUSER + "}")
-                .replaceAll(
-                        "replication: \\{.*",
-                        "replication: {username: replicator, password: " + REPLICATION + "}")
-                .replaceAll(
-                        "rewind: \\{.*", "rewind: {username: rewinder, password: " + REWIND + "}")
-                .replace(
-                        "restapi:\n",
-                        "restapi:\n  authentication: {username: operator, password: " + API + "}\n")
-                .replace("etcd3:\n", "etcd3:\n  username: kumki\n  password: " + ETCD + "\n")
-                // whatever the server is told to log, statements that hold a password aren't
-                .replace(
-                        "    shared_buffers: 16MB\n",
-                        """
-                            shared_buffers: 16MB
-                            log_statement: ddl
-                            log_replication_commands: true
-                            log_connections: true
-                        """);
+        return new YamlFile(yaml)
+.set("postgresql.authentication.superuser.password", SUPERUSER)
+.set("postgresql.authentication.replication.password", REPLICATION)
+.set("postgresql.authentication.rewind.password", REWIND)
+.set("restapi.authentication", "{username: operator, password: " + API + "}")
+.set("etcd3.username", "kumki").set("etcd3.password", ETCD)
+// whatever the server is told to log, statements that hold a password aren't
+.setAll("postgresql.parameters", "{log_statement: ddl, log_replication_commands: true, log_connections: true}").text();
     }
 
     /** Mistakes just where the secrets stand. */
@@ -141,12 +128,13 @@ class SecretsIT {
         Map<String, String> mistakes =
                 Map.of(
                         "other types",
-                        right.replace(": " + SUPERUSER, ": [" + SUPERUSER + "]")
-                                .replace(": " + REPLICATION, ": {x: " + REPLICATION + "}")
-                                .replaceAll("rewind: \\{.*", "rewind: " + REWIND)
-                                .replace("password: " + API, "passwort: " + API),
+                        new YamlFile(right)
+.set("postgresql.authentication.superuser.password", "[" + SUPERUSER + "]")
+.set("postgresql.authentication.replication.password", "{x: " + REPLICATION + "}")
+.set("postgresql.authentication.rewind", REWIND)
+.set("restapi.authentication", "{username: operator, passwort: " + API + "}").text(),
                         "no YAML",
-                        right.replace(": " + ETCD, ": '" + ETCD));
+                        right + "password: '" + ETCD);
         for (var mistake : mistakes.entrySet()) {
             node.writeConfig(mistake.getValue());
             shown.put("dry run, " + mistake.getKey(), agent(node, "--dry-run").output());

@@ -84,7 +84,7 @@ class ServiceManagerIT {
             Files.writeString(node.config(), "scope: [");
             TestNode.signal("HUP", node.agentPid());
             awaitReloads(manager, 2);
-            Files.writeString(node.config(), cluster.yaml(node).replace("name: n1", "name: n9"));
+            node.writeConfig(new YamlFile(cluster.yaml(node)).set("name", "n9").text());
             TestNode.signal("HUP", node.agentPid());
             awaitReloads(manager, 3);
             assertThat(node.logText())
@@ -104,7 +104,7 @@ class ServiceManagerIT {
             assertThat(node.logText()).contains("SIGTERM: handing over");
 
             // under another scope, the former leader would become a second primary
-            node.writeConfig(cluster.yaml(node).replace("scope: it", "scope: shop"));
+            node.writeConfig(new YamlFile(cluster.yaml(node)).set("scope", "shop").text());
             node.start();
             Await.until("the refusal", LIMIT, () -> !node.agentLives(), node::logTail);
             assertThat(node.exitCode()).isEqualTo(1);

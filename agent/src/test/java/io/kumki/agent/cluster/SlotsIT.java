@@ -55,11 +55,7 @@ class SlotsIT {
                                         "read committed"))) {
             subscriber.bootstrapped(); // alone: four servers created at once take too long
             for (TestNode node : cluster.nodes) {
-                node.writeConfig(
-                        cluster.yaml(node)
-                                .replace(
-                                        "max_connections: 50",
-                                        "max_connections: 50\n        wal_level: logical"));
+                node.set(TestCluster.DCS_PARAMETERS + ".wal_level", "logical");
                 node.start();
             }
             cluster.awaitHealthy();

@@ -27,6 +27,12 @@ final class TestCluster implements AutoCloseable {
 
     static final Duration HEALTHY = Duration.ofSeconds(90);
 
+    /** The path of the server parameters that all members share. */
+    static final String DCS_PARAMETERS = "bootstrap.dcs.postgresql.parameters";
+
+    /** The first rule in each member's {@code postgresql.pg_hba}. */
+    static final String ADMITS_ALL = "host all all 127.0.0.1/32 scram-sha-256";
+
     final EtcdProcess etcd;
     final List<TestNode> nodes = new ArrayList<>();
     private final Path home;

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -95,6 +96,25 @@ final class TestNode {
         try {
             Files.createDirectories(dir);
             Files.writeString(config, yaml);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Adds or replaces a key of the configuration file, such as {@code postgresql.data_dir}. It
+     * fails if the section around the key doesn't exist.
+     *
+     * @param value is read as YAML
+     */
+    void set(String path, Object value) {
+        edit(file -> file.set(path, value));
+    }
+
+    /** Makes several changes to the configuration file, or others than {@link #set} can. */
+    void edit(UnaryOperator<YamlFile> change) {
+        try {
+            writeConfig(change.apply(new YamlFile(Files.readString(config))).text());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -41,9 +41,8 @@ final class TestRepository {
         Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwx------"));
         for (TestNode node : cluster.nodes) {
             node.environment(Map.of("PATH", bin + ":" + System.getenv("PATH")));
-            node.writeConfig(
-                    withBackups(cluster.yaml(node), node)
-                            .replace("- no-sync", "- no-sync\n    - wal-segsize: '1'"));
+            node.writeConfig(withBackups(cluster.yaml(node), node));
+node.edit(file -> file.addLast("bootstrap.initdb", "wal-segsize: '1'"));
         }
     }
 
@@ -57,10 +56,7 @@ final class TestRepository {
 
     /** pgBackRest logs in through the unix socket. */
     static String withSocket(String yaml, TestNode node) {
-        return yaml.replace(
-                        "unix_socket_directories: ''",
-                        "unix_socket_directories: " + node.dir.getParent())
-                .replace("  pg_hba:\n", "  pg_hba:\n    - local all all trust\n");
+        return new YamlFile(yaml).set("postgresql.parameters.unix_socket_directories", node.dir.getParent()).addFirst("postgresql.pg_hba", "local all all trust").text();
     }
 
     private static Path writeConfig(TestNode node) throws IOException {

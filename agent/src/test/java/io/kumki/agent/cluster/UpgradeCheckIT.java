@@ -50,18 +50,12 @@ class UpgradeCheckIT {
                             PROGRAMS.resolve("backup") + ":" + System.getenv("PATH"),
                             "PGBACKREST_ENABLED",
                             "true"));
-            node.writeConfig(
-                    TestRepository.withBackups(cluster.yaml(node), node)
-                            .replace(InstalledPostgres.BIN, PROGRAMS + "/17/bin")
-                            .replace(
-                                    "- no-sync",
-                                    String.join(
-                                            "\n    - ",
-                                            "- no-sync",
-                                            "locale-provider: builtin",
-                                            "builtin-locale: C",
-                                            "locale: C.UTF-8",
-                                            "wal-segsize: '1'")));
+            node.writeConfig(TestRepository.withBackups(cluster.yaml(node), node));
+node.edit(file -> file.set("postgresql.bin_dir", PROGRAMS + "/17/bin")
+.addLast("bootstrap.initdb", "locale-provider: builtin")
+.addLast("bootstrap.initdb", "builtin-locale: C")
+.addLast("bootstrap.initdb", "locale: C.UTF-8")
+.addLast("bootstrap.initdb", "wal-segsize: '1'"));
             Files.writeString(
                     node.dir.resolve("pgbackrest.conf"),
                     "colour=blue\n",

@@ -70,10 +70,7 @@ final class UpgradeCluster implements AutoCloseable {
                     Map.of("PATH", PROGRAMS.resolve("backup") + ":" + System.getenv("PATH")));
             node.writeConfig(
                     edit.apply(
-                            UserSettings.applied(layout, cluster.yaml(node), node.dir)
-                                    .replace(InstalledPostgres.BIN, PROGRAMS + "/15/bin")
-                                    .replaceFirst(
-                                            "( *)max_connections: 50", "$0\n$1wal_level: logical"),
+                            new YamlFile(UserSettings.applied(layout, cluster.yaml(node), node.dir)).set("postgresql.bin_dir", PROGRAMS + "/15/bin").set(TestCluster.DCS_PARAMETERS + ".wal_level", "logical").text(),
                             node));
             poolers.enable(node, "hold_timeout: " + holdSeconds);
             node.start();

@@ -21,10 +21,7 @@ class UpgradeIT {
         try (UpgradeCluster it = new UpgradeCluster()) {
             // PostgreSQL 18 would turn checksums on by default
             it.start((yaml, node) ->
-                    TestRepository.withBackups(yaml, node)
-                            .replace("  pg_hba:", "  use_unix_socket: true\n  pg_hba:")
-                            .replaceFirst(" *- data-checksums\n", "")
-                            .replaceFirst("( *)max_connections: 50", "$0\n$1wal_log_hints: 'on'"));
+                    new YamlFile(TestRepository.withBackups(yaml, node)).set("postgresql.use_unix_socket", true).removeItem("bootstrap.initdb", "data-checksums").set(TestCluster.DCS_PARAMETERS + ".wal_log_hints", "'on'").text());
             it.addSlot();
             it.awaitBackupOf(15);
             try (Connection client = it.poolers.connect(it.leader)) {

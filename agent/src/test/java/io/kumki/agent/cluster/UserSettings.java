@@ -97,20 +97,15 @@ enum UserSettings {
 
     /** Adds the settings that aren't server parameters to a node's configuration. */
     static String applied(Set<UserSettings> settings, String yaml, Path nodeDirectory) {
-        String result = yaml;
+        YamlFile file = new YamlFile(yaml);
         List<String> basebackup = new ArrayList<>();
         if (settings.contains(SEPARATE_WAL)) {
             String option = "waldir: " + nodeDirectory.resolve("wal");
-            result = result.replace("- no-sync", "- no-sync\n    - " + option);
+            file.addLast("bootstrap.initdb", option);
             basebackup.add(option);
         }
         if (settings.contains(TABLESPACE)) {
-            result =
-                    result.replace(
-                            "  initdb:",
-                            "  post_bootstrap: psql -X -v ON_ERROR_STOP=1 -f "
-                                    + nodeDirectory.resolve("space.sql")
-                                    + "\n  initdb:");
+            file.set("bootstrap.post_bootstrap", "psql -X -v ON_ERROR_STOP=1 -f " + nodeDirectory.resolve("space.sql"));
             for (String source : List.of("n1", "n2", "n3")) {
                 basebackup.add(
                         "tablespace-mapping: %s/space=%s/space"
@@ -118,17 +113,12 @@ enum UserSettings {
             }
         }
         if (!basebackup.isEmpty()) {
-            result =
-                    result.replace(
-                            "  pg_hba:",
-                            "  basebackup: [checkpoint: fast, "
-                                    + String.join(", ", basebackup)
-                                    + "]\n  pg_hba:");
+            file.set("postgresql.basebackup", "[checkpoint: fast, " + String.join(", ", basebackup) + "]");
         }
         if (settings.contains(STRICT_HBA)) {
-            result = result.replace("host all all", "host postgres postgres,rewinder");
-        }
-        return result;
+            file.removeItem("postgresql.pg_hba", TestCluster.ADMITS_ALL).addFirst("postgresql.pg_hba", "host postgres postgres,rewinder 127.0.0.1/32 scram-sha-256");
+}
+return file.text();
     }
 
     /** Lines for {@code postgresql.parameters}. */

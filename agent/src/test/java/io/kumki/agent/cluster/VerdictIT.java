@@ -101,16 +101,16 @@ class VerdictIT {
             quoteCharacter = '"',
             textBlock =
                     """
-                    stanza: it | stanza: it, hour: 5 | backups | backup.hour differs: '1' on n1, n2; '5' on n3
-                    backup: {enabled: true | backup: {enabled: false | backups | n3 has backups off
-                    pgbouncer: { | pgbouncer: {default_pool_size: 7, | pooler | pgbouncer.default_pool_size differs
-                    pgbouncer: {enabled: true | pgbouncer: {enabled: false | pooler | n3 has no pooler
-                    rewinder, password: test-Passw0rd | rewinder, password: REWIND-PASSWORD | security | n3: it uses an example password
-                    shared_buffers: 16MB | shared_buffers: 24MB | restarts | n3 needs a restart
+                    backup.hour | 5 | backups | backup.hour differs: '1' on n1, n2; '5' on n3
+                    backup.enabled | false | backups | n3 has backups off
+                    pgbouncer.default_pool_size | 7 | pooler | pgbouncer.default_pool_size differs
+                    pgbouncer.enabled | false | pooler | n3 has no pooler
+                    postgresql.authentication.rewind.password | REWIND-PASSWORD | security | n3: it uses an example password
+                    postgresql.parameters.shared_buffers | 24MB | restarts | n3 needs a restart
                     """)
-    void aMembersFile(String old, String changed, String check, String problem) throws Exception {
+    void aMembersFile(String path, String value, String check, String problem) throws Exception {
         String good = Files.readString(third.config());
-        reload(third, good.replace(old, changed));
+        reload(third, new YamlFile(good).set(path, value));
         watched.awaitFinding(check, problem);
         reload(third, good);
         watched.awaitNoProblem();
@@ -181,8 +181,7 @@ class VerdictIT {
         for (TestNode node : cluster.nodes) {
             reload(
                     node,
-                    Files.readString(node.config())
-                            .replace("stanza: it", "stanza: it, keep_full: 3"));
+                    new YamlFile(Files.readString(node.config())).set("backup.keep_full", 3));
         }
         Await.until(
                 "a new backup for " + lost,

@@ -59,25 +59,15 @@ final class WatchedCluster {
                         job-retry=0
                         """
                                 .formatted(cluster.home(), node.dir));
-        node.writeConfig(
-                cluster.yaml(node)
-                                .replace("fsync: \"off\"", "checkpoint_completion_target: 0")
-                                .replace(
-                                        "restapi:\n",
-                                        "restapi:\n  authentication: {username: admin, password: s3cret}\n")
-                                .replace(
-                                        "unix_socket_directories: ''",
-                                        "unix_socket_directories: " + cluster.home())
-                                .replace(
-                                        "  pg_hba:\n",
-                                        "  pre_promote: sh -c 'while [ -e "
-                                                + hold
-                                                + " ]; do sleep 0.1; done'\n  pg_hba:\n    - local all postgres trust\n    - local all all scram-sha-256\n")
-                        + "\nbackup: {enabled: true, stanza: it, config: "
-                        + config
-                        + "}\npgbouncer: {enabled: true, listen: '127.0.0.1:"
-                        + FreePort.next()
-                        + "'}\n");
+        node.edit(file -> file.remove("postgresql.parameters.fsync")
+.set("postgresql.parameters.checkpoint_completion_target", 0)
+.set("postgresql.parameters.unix_socket_directories", cluster.home())
+.set("postgresql.pre_promote", "sh -c 'while [ -e " + hold + " ]; do sleep 0.1; done'")
+.addFirst("postgresql.pg_hba", "local all all scram-sha-256")
+.addFirst("postgresql.pg_hba", "local all postgres trust")
+.set("restapi.authentication", "{username: admin, password: s3cret}")
+.set("backup", "{enabled: true, stanza: it, config: " + config + "}")
+.set("pgbouncer", "{enabled: true, listen: '127.0.0.1:" + FreePort.next() + "'}"));
     }
 
     void archiveSomething() throws SQLException {
@@ -88,6 +78,10 @@ final class WatchedCluster {
     static void alter(TestNode node, String change) throws SQLException {
         node.execute("ALTER SYSTEM " + change);
         node.query("SELECT pg_reload_conf()");
+    }
+
+    static void reload(TestNode node, YamlFile file) {
+        reload(node, file.text());
     }
 
     static void reload(TestNode node, String yaml) {
