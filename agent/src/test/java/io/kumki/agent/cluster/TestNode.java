@@ -140,8 +140,8 @@ final class TestNode {
                             .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
                             .directory(dir.toFile());
             if (Files.exists(config)
-                    && Files.readString(config).contains("bin_dir: " + InstalledPostgres.BIN)) {
-                builder.environment().put("KUMKI_POSTGRESQL_BIN_INITDB", InstalledPostgres.INITDB);
+                    && Files.readString(config).contains("bin_dir: ")) {
+                builder.environment().put("KUMKI_POSTGRESQL_BIN_INITDB", InstalledPostgres.INITDB_OF_ANY_VERSION);
             }
             builder.environment().putAll(environment);
             agent = builder.start();
