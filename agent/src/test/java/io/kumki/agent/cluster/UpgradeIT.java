@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.FutureTask;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -21,7 +22,7 @@ class UpgradeIT {
         try (UpgradeCluster it = new UpgradeCluster()) {
             // PostgreSQL 18 would turn checksums on by default
             it.start((yaml, node) ->
-                    new YamlFile(TestRepository.withBackups(yaml, node)).set("postgresql.use_unix_socket", true).removeItem("bootstrap.initdb", "data-checksums").set(TestCluster.DCS_PARAMETERS + ".wal_log_hints", "'on'").text());
+                    new YamlFile(TestRepository.withBackups(LivedIn.withParameters(yaml), node)).set("postgresql.use_unix_socket", true).removeItem("bootstrap.initdb", "data-checksums").set(TestCluster.DCS_PARAMETERS + ".wal_log_hints", "'on'").text());
             it.addSlot();
             it.awaitBackupOf(15);
             try (Connection client = it.poolers.connect(it.leader)) {
@@ -33,9 +34,22 @@ class UpgradeIT {
                     .contains("the logical slot feed has changes");
             it.startConsumer();
             long rows = underLoad(it, 17, 1);
-            undoes(it, rows, continuesToVersion18(it, rows));
-        }
-    }
+            LivedIn lived = readyForAnUpgrade(it);
+long laterRows = continuesToVersion18(it, rows);
+lived.assertUnchangedAfter("a major upgrade", it.leader);
+undoes(it, rows, laterRows);
+// the reserve was copied before that setting was made
+lived.assertAfter("its undo", it.reserve, Stream.concat(LivedIn.ONLY_ON_THE_PRIMARY.stream(), Stream.of("setting of the server")).toList());
+}
+}
+
+private static LivedIn readyForAnUpgrade(UpgradeCluster it) throws Exception {
+LivedIn lived = new LivedIn(it.leader);
+assertThat(it.upgrade(1, "--to=18", "--check")).contains("'payment' is prepared");
+lived.commitPrepared(it.leader);
+lived.consume(it.leader);
+return lived;
+}
 
     /** From version 17 on, pg_upgrade carries the logical slot. Returns the number of rows. */
     private static long continuesToVersion18(UpgradeCluster it, long before) throws Exception {
@@ -54,7 +68,7 @@ class UpgradeIT {
     /** The reserve has the rows that the clients had written when the primary stopped. */
     private static void undoes(UpgradeCluster it, long leastRows, long mostRows) throws Exception {
         it.leader.execute("DELETE FROM orders");
-        assertThat(it.upgrade(0, "--undo")).contains("You lose every commit");
+        assertThat(it.upgrade(0, "--undo")).contains("You lose every commit", LivedIn.UNLOGGED_WARNING, LivedIn.SLOT_WARNING);
         it.cluster.awaitHealthy();
         long rows = UpgradeCluster.pooledRows(it.reserve);
         assertThat(rows).isBetween(leastRows, mostRows);
