@@ -13,10 +13,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code --validate-config} with an etcd that wants client certificates. */
+@Tag("release")
 class ConfigTrialIT {
 
     @TempDir private Path home;

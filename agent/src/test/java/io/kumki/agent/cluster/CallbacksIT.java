@@ -9,9 +9,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What the configured callbacks are told in the life of a cluster, and in which order. */
+@Tag("release")
 class CallbacksIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -14,9 +14,11 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The files lie behind a symbolic link that is switched, as in a Kubernetes Secret. */
+@Tag("release")
 class CertificateRenewalIT {
 
     private final int poolerPort = FreePort.next();

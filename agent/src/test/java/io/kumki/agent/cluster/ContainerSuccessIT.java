@@ -18,10 +18,12 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A container's health check and the chart's Jobs report success only for values that apply. */
+@Tag("release")
 class ContainerSuccessIT {
 
     private static final String ROSTER = "/kumki/default/shop/why/roster";

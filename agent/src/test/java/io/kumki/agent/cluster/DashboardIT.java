@@ -6,9 +6,11 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The page at {@code /ui} of a real cluster in a real browser; pictures in target/dashboard. */
+@Tag("release")
 class DashboardIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(30);

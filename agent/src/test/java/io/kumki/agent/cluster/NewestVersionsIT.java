@@ -14,12 +14,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * One whole life with the newest PostgreSQL, PgBouncer, pgBackRest and etcd. The cluster has
  * poolers, backups and a logical slot, and users' drivers write to it.
  */
+@Tag("release")
 class NewestVersionsIT {
     private static final int NEW = NewestPrograms.MAJOR;
     private static final int OLD = NEW - 1;

@@ -12,11 +12,13 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 /** Debian's patronictl, a real client of the peer's, works on our cluster. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("release")
 class PatronictlIT {
 
     private static final Path PATRONICTL = Path.of("/usr/bin/patronictl");

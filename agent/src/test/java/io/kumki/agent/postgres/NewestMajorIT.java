@@ -13,13 +13,14 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@link MajorsIT} for the newest version, and what is new there. CI may skip it if Debian doesn't
- * offer that version.
+ * {@link MajorsIT} for the newest version, and what is new there. 
  */
+@Tag("release")
 class NewestMajorIT {
 
     @Test

@@ -10,9 +10,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import javax.crypto.SecretKey;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("release")
 class BundleSizeIT {
     @Test
     void theNamesOfRelationsAndCatalogsNeedNoRoomInTheHeap(@TempDir Path home) {
