@@ -54,8 +54,6 @@
         <configuration>
           <!-- as whoever calls: the engine's socket is root's, and nothing here starts PostgreSQL outside of a container -->
           <jvm>${java.home}/bin/java</jvm>
-          <!-- HaClusterIT takes longest and mostly waits. In this order it starts at once, and the others run beside it. -->
-          <runOrder>alphabetical</runOrder>
           <argLine>${test.jvm.args} -Dapi.version=${docker.api} -Djava.util.logging.config.file=${project.basedir}/src/test/resources/logging.properties</argLine>
           <environmentVariables>
             <!-- both would need images from a registry: the one that cleans up (tools/test/run-containers does), the one that finds the gateway -->
