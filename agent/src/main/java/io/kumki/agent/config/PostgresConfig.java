@@ -14,7 +14,8 @@ import java.util.stream.Stream;
 
 /**
  * The effective {@code postgresql} section: defaults, under the dynamic configuration, under local
- * file and environment. {@code docs/reference/settings.md} describes each key. Parameters have their names in lower case.
+ * file and environment. {@code docs/reference/settings.md} describes each key. Parameters have
+ * their names in lower case.
  *
  * @param clusterName scope: PostgreSQL's {@code cluster_name}
  * @param memberName this member: {@code application_name} of its standby, base of its slot's name

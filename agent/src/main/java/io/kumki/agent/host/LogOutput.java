@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * Applies the configuration's {@code log} section to java.util.logging. That section sets where log lines go, and their format.
+ * Applies the configuration's {@code log} section to java.util.logging. That section sets where log
+ * lines go, and their format.
  */
 public final class LogOutput {
 

@@ -114,10 +114,10 @@ class AllMachinesLostIT {
                 "repo1-cipher-type=aes-256-cbc\nrepo1-cipher-pass=secret\n",
                 StandardOpenOption.APPEND);
         YamlFile file = new YamlFile(yaml);
-for (String role : new String[] {"superuser", "replication", "rewind"}) {
-file.set("postgresql.authentication." + role + ".password", node.password);
-}
-return file.text();
+        for (String role : new String[] {"superuser", "replication", "rewind"}) {
+            file.set("postgresql.authentication." + role + ".password", node.password);
+        }
+        return file.text();
     }
 
     /** Only archive_timeout sends the rows to the repository. */

@@ -52,7 +52,7 @@ class ArchiveIT {
             TestNode last = cluster.nodes.get(2);
             real.writeConfig(archiving(cluster.yaml(real), archive));
             last.set("postgresql.recovery_conf", "{restore_command: ''}");
-last.set("tags", "{replicatefrom: n2}");
+            last.set("tags", "{replicatefrom: n2}");
             real.start();
             cluster.awaitLeader(TestCluster.HEALTHY);
             reader.start();
@@ -268,8 +268,13 @@ last.set("tags", "{replicatefrom: n2}");
 
     private static String archiving(String yaml, Path archive) {
         return new YamlFile(yaml)
-.set(TestCluster.DCS_PARAMETERS + ".archive_mode", "'on'")
-.set(TestCluster.DCS_PARAMETERS + ".archive_command", "'test ! -f %1$s/%%f && cp %%p %1$s/%%f'".formatted(archive))
-.set("bootstrap.dcs.postgresql.recovery_conf", "{restore_command: 'cp " + archive + "/%f %p'}").text();
-}
+                .set(TestCluster.DCS_PARAMETERS + ".archive_mode", "'on'")
+                .set(
+                        TestCluster.DCS_PARAMETERS + ".archive_command",
+                        "'test ! -f %1$s/%%f && cp %%p %1$s/%%f'".formatted(archive))
+                .set(
+                        "bootstrap.dcs.postgresql.recovery_conf",
+                        "{restore_command: 'cp " + archive + "/%f %p'}")
+                .text();
+    }
 }

@@ -249,11 +249,14 @@ class BackupIT {
         try (TestCluster restored = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode copy = restored.nodes.getFirst();
             copy.set("bootstrap.method", "backup");
-copy.set("bootstrap.backup", """
+            copy.set(
+                    "bootstrap.backup",
+"""
 command: pgbackrest --config=%s --stanza=shop --pg1-path=%s --archive-mode=off restore
 no_params: true
 keep_existing_recovery_conf: true
-""".formatted(config, copy.data()));
+"""
+                            .formatted(config, copy.data()));
             copy.start();
             assertThat(restored.awaitLeader(LIMIT).query("SELECT n FROM public.kept"))
                     .isEqualTo("7");
@@ -283,11 +286,15 @@ keep_existing_recovery_conf: true
                                 .formatted(cluster.home(), node.pgPort),
                         StandardOpenOption.CREATE,
                         StandardOpenOption.APPEND);
-        node.writeConfig(new YamlFile(cluster.yaml(node))
-.set("postgresql.parameters.unix_socket_directories", cluster.home())
-.setAll("postgresql.parameters", "{" + parameters + "}")
-.addFirst("postgresql.pg_hba", "local all all trust")
-.set("backup", "{enabled: true, stanza: shop, config: " + config + backup + "}").text());
+        node.writeConfig(
+                new YamlFile(cluster.yaml(node))
+                        .set("postgresql.parameters.unix_socket_directories", cluster.home())
+                        .setAll("postgresql.parameters", "{" + parameters + "}")
+                        .addFirst("postgresql.pg_hba", "local all all trust")
+                        .set(
+                                "backup",
+                                "{enabled: true, stanza: shop, config: " + config + backup + "}")
+                        .text());
         node.start();
         return config;
     }

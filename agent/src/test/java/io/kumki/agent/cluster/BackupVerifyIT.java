@@ -305,7 +305,7 @@ class BackupVerifyIT {
                 UserSettings.applied(
                         Set.of(UserSettings.SEPARATE_WAL), cluster.yaml(node), node.dir);
         node.writeConfig(TestRepository.withBackups(yaml, node));
-node.set("backup.verify", "{query: SELECT sound()" + verify + "}");
+        node.set("backup.verify", "{query: SELECT sound()" + verify + "}");
         Files.writeString(
                 node.dir.resolve("pgbackrest.conf"),
                 """

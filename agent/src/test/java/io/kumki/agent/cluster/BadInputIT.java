@@ -34,7 +34,10 @@ class BadInputIT {
             node.writeConfig("scope: [unclosed\nname: x\n");
             assertThat(failsToStart(node)).contains("node.yml").contains("line");
             node.writeConfig(
-                    new YamlFile(cluster.yaml(node)).set("name", "''").set("restapi.listen", "nowhere").text());
+                    new YamlFile(cluster.yaml(node))
+                            .set("name", "''")
+                            .set("restapi.listen", "nowhere")
+                            .text());
             String log = failsToStart(node);
             assertThat(log).contains("restapi.listen").contains("nowhere").contains("name");
             assertThat(log).doesNotContain("\tat ");
@@ -47,7 +50,7 @@ class BadInputIT {
     void aDataDirectoryThatWillNotDoIsNamedWithTheRemedy() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();
-            
+
             node.set("postgresql.data_dir", "/kumki-it/data");
             assertThat(failsToStart(node))
                     .contains("can't be made in /, which belongs to root", "install -d -o");
@@ -56,7 +59,7 @@ class BadInputIT {
             node.set("postgresql.data_dir", "/etc/passwd/data");
             assertThat(failsToStart(node)).contains("/etc/passwd is no directory");
             node.set("postgresql.data_dir", node.data());
-Files.createDirectories(node.data());
+            Files.createDirectories(node.data());
             Files.writeString(node.data().resolve("PG_VERSION"), "13\n");
             assertThat(failsToStart(node))
                     .contains("holds a cluster of PostgreSQL 13, but the program is PostgreSQL 15")
@@ -163,12 +166,12 @@ Files.createDirectories(node.data());
             TestNode first = cluster.nodes.getFirst();
             TestNode copy = cluster.nodes.getLast();
             String hidden = "127.0.0.1:" + FreePort.next();
-first.set("restapi.connect_address", hidden);
+            first.set("restapi.connect_address", hidden);
             first.start();
             cluster.awaitLeader(LIMIT);
             LiveFiles.copyTree(first.data(), copy.data());
             copy.set("restapi.connect_address", hidden);
-copy.set("name", "n1");
+            copy.set("name", "n1");
 
             assertThat(failsToStart(copy))
                     .contains("rule=identity.waits-for-lease")
@@ -178,8 +181,6 @@ copy.set("name", "n1");
             assertThat(first.leads()).isTrue();
         }
     }
-
-    
 
     @Test
     void secondAgentOnOneDataDirectoryEndsItselfAndTouchesNothing() throws Exception {
@@ -191,9 +192,9 @@ copy.set("name", "n1");
             String yaml = Files.readString(first.config());
             TestNode again = cluster.nodes.getLast();
             again.writeConfig(yaml);
-again.set("name", "zz");
-again.set("restapi.listen", "127.0.0.1:" + again.restPort);
-again.set("restapi.connect_address", "127.0.0.1:" + again.restPort);
+            again.set("name", "zz");
+            again.set("restapi.listen", "127.0.0.1:" + again.restPort);
+            again.set("restapi.connect_address", "127.0.0.1:" + again.restPort);
             again.runtimeDirectory(first.dir);
             assertThat(failsToStart(again))
                     .contains("postgresql.data_dir = " + first.data())

@@ -78,8 +78,15 @@ class CertificateRenewalIT {
     private String withTls(String yaml, TestKeys keys) {
         String files = keys.file("current/tls");
         return new YamlFile(yaml)
-.setAll("restapi", "{certfile: %1$s.crt, keyfile: %1$s.key, cafile: %2$s}".formatted(files, keys.file("ca.crt")))
-.setAll("postgresql.parameters", "{ssl: true, ssl_cert_file: %1$s.crt, ssl_key_file: %1$s.key}".formatted(files)).text()
+                        .setAll(
+                                "restapi",
+                                "{certfile: %1$s.crt, keyfile: %1$s.key, cafile: %2$s}"
+                                        .formatted(files, keys.file("ca.crt")))
+                        .setAll(
+                                "postgresql.parameters",
+                                "{ssl: true, ssl_cert_file: %1$s.crt, ssl_key_file: %1$s.key}"
+                                        .formatted(files))
+                        .text()
                 + "\npgbouncer: {enabled: true, listen: '127.0.0.1:"
                 + poolerPort
                 + "'}\n";

@@ -2,7 +2,6 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
@@ -71,8 +70,8 @@ class CitusPasswordsIT {
     }
 
     private static void giveNext(TestNode node, String password) {
-node.set("postgresql.authentication.superuser.next_password", password);
-node.set("postgresql.authentication.replication.next_password", password);
+        node.set("postgresql.authentication.superuser.next_password", password);
+        node.set("postgresql.authentication.replication.next_password", password);
     }
 
     /** Each node logs in to all the others as this role. */

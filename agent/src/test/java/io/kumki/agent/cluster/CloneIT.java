@@ -40,8 +40,8 @@ class CloneIT {
                             "echo $$ > %1$s.new; mv %1$s.new %1$s; sleep 600; echo never"
                                     .formatted(pid));
             node.set("postgresql.create_replica_methods", "[hang, basebackup]");
-node.set("postgresql.hang", "{command: " + hanging + "}");
-node.set("postgresql.basebackup", "[{max-rate: 4M}, {checkpoint: fast}]");
+            node.set("postgresql.hang", "{command: " + hanging + "}");
+            node.set("postgresql.basebackup", "[{max-rate: 4M}, {checkpoint: fast}]");
             node.start();
             Await.until("the hanging method", LIMIT, () -> Files.exists(pid), cluster::describe);
 
@@ -110,7 +110,7 @@ node.set("postgresql.basebackup", "[{max-rate: 4M}, {checkpoint: fast}]");
                                     + "/base; head -c 5000000 /dev/zero | tr '\\0' x;"
                                     + " echo the repository is gone >&2; exit 5");
             failing.set("bootstrap.method", "mine");
-failing.set("bootstrap.mine", "{command: " + restore + "}");
+            failing.set("bootstrap.mine", "{command: " + restore + "}");
             failing.start();
             Await.until(
                     "the failing agent's end",

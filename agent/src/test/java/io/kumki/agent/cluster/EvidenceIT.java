@@ -38,7 +38,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 class EvidenceIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
-    
 
     private final WatchedCluster watched = new WatchedCluster(2, EtcdProcess.single());
     private final TestCluster cluster = watched.cluster;
@@ -127,9 +126,7 @@ class EvidenceIT {
     @Order(3)
     void machinesOfDifferentSizesRaiseNoAlarm() throws Exception {
         String good = Files.readString(second.config());
-        reload(
-                second,
-                new YamlFile(good).set("postgresql.default_parameters", "{work_mem: 9MB}"));
+        reload(second, new YamlFile(good).set("postgresql.default_parameters", "{work_mem: 9MB}"));
         Await.until(
                 "its value",
                 LIMIT,
@@ -152,7 +149,7 @@ class EvidenceIT {
     void anAccessRuleThatTheStandbyOrBothLack() throws Exception {
         letTheApplicationBeSeen();
         letThePoolersClientBeSeen();
-        
+
         String ofSecond = Files.readString(second.config());
         reload(second, withoutApplications(ofSecond));
         watched.awaitEvidence("pg_hba.conf on n2 lacks the leader's rule", "failover", "at_risk");
@@ -172,12 +169,16 @@ class EvidenceIT {
     }
 
     private static YamlFile withoutApplications(String yaml) {
-return new YamlFile(yaml).removeItem("postgresql.pg_hba", TestCluster.ADMITS_ALL).addLast("postgresql.pg_hba", "host all postgres,rewinder,kumki_pooler 127.0.0.1/32 scram-sha-256");
-}
+        return new YamlFile(yaml)
+                .removeItem("postgresql.pg_hba", TestCluster.ADMITS_ALL)
+                .addLast(
+                        "postgresql.pg_hba",
+                        "host all postgres,rewinder,kumki_pooler 127.0.0.1/32 scram-sha-256");
+    }
 
-@Test
-@Order(5)
-void aStandbyWithoutTheRepository() throws Exception {
+    @Test
+    @Order(5)
+    void aStandbyWithoutTheRepository() throws Exception {
         Path config = second.dir.resolve("pgbackrest.conf");
         String good = Files.readString(config);
         Files.writeString(config, good.replace("/repo\n", "/elsewhere\n"));

@@ -275,9 +275,8 @@ class FromBackupIT {
         Map<String, String> variables = new HashMap<>(CIPHER);
         variables.put("PATH", cluster.home().resolve("bin") + ":" + System.getenv("PATH"));
         node.environment(variables);
-        node.writeConfig(
-                TestRepository.withBackups(cluster.yaml(node), node));
-node.set("scope", name);
+        node.writeConfig(TestRepository.withBackups(cluster.yaml(node), node));
+        node.set("scope", name);
         return node;
     }
 
@@ -319,7 +318,7 @@ node.set("scope", name);
 
     private static void edit(Path file, String old, String replacement) throws IOException {
         assertThat(file).content().contains(old);
-Files.writeString(file, Files.readString(file).replace(old, replacement));
+        Files.writeString(file, Files.readString(file).replace(old, replacement));
     }
 
     private List<Path> segments() throws IOException {

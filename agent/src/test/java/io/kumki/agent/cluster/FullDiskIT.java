@@ -44,7 +44,8 @@ class FullDiskIT {
             TestNode other = cluster.nodes.getLast();
             Path ballast = volume.get().resolve("ballast");
             Files.write(ballast, new byte[BALLAST_BYTES]);
-            full.edit(file -> file.addLast("bootstrap.initdb", "waldir: " + volume.get().resolve("wal")));
+            full.edit(file ->
+                    file.addLast("bootstrap.initdb", "waldir: " + volume.get().resolve("wal")));
             full.start();
             assertThat(cluster.awaitLeader(LIMIT)).isEqualTo(full);
             other.start();

@@ -70,10 +70,10 @@ final class GeneratedMachine {
                 "lock-path=%1$s/locks\nlog-path=%1$s\nspool-path=%1$s\n".formatted(node.dir),
                 StandardOpenOption.APPEND);
         node.writeConfig(relocated("etc/kumki/kumki.yml"));
-node.set("postgresql.pgpass", node.dir.resolve("pgpass"));
-node.set("postgresql.parameters.unix_socket_directories", node.dir);
-node.set("watchdog", "{mode: off}");
-node.set("backup.config", backups);
+        node.set("postgresql.pgpass", node.dir.resolve("pgpass"));
+        node.set("postgresql.parameters.unix_socket_directories", node.dir);
+        node.set("watchdog", "{mode: off}");
+        node.set("backup.config", backups);
         node.start();
     }
 

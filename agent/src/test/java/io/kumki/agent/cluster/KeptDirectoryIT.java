@@ -24,8 +24,11 @@ class KeptDirectoryIT {
         Path broken = Files.writeString(cluster.home().resolve("rewind"), BROKEN_REWIND);
         Files.setPosixFilePermissions(broken, PosixFilePermissions.fromString("rwx------"));
         for (TestNode node : cluster.nodes) {
-            node.edit(file -> file.remove(REMOVES + "rewind_failure").remove(REMOVES + "diverged_timelines")
-.set("bootstrap.dcs.postgresql.use_pg_rewind", rewind).set("postgresql.bin_name", "{pg_rewind: " + broken + "}"));
+            node.edit(file ->
+                    file.remove(REMOVES + "rewind_failure")
+                            .remove(REMOVES + "diverged_timelines")
+                            .set("bootstrap.dcs.postgresql.use_pg_rewind", rewind)
+                            .set("postgresql.bin_name", "{pg_rewind: " + broken + "}"));
             node.start();
         }
         cluster.awaitHealthy();

@@ -72,7 +72,11 @@ final class LivedIn {
 
     /** For a restore in place, which refuses tablespaces. */
     static String withParameters(String yaml) {
-        return new YamlFile(yaml).setAll(TestCluster.DCS_PARAMETERS, "{wal_level: logical, max_prepared_transactions: 2}").text();
+        return new YamlFile(yaml)
+                .setAll(
+                        TestCluster.DCS_PARAMETERS,
+                        "{wal_level: logical, max_prepared_transactions: 2}")
+                .text();
     }
 
     /** Checks that exactly these entries of the fingerprint have changed since the last check. */

@@ -20,9 +20,7 @@ class MixedClusterIT {
     private static final Path PATRONI = Path.of("/var/cache/kumki/patroni-forky/bin/patroni");
     private static final int SEGMENT_BYTES = 16 << 20;
 
-    /**
-     * The default {@code wal_keep_size} of 128 MB, and as much again for checkpoints.
-     */
+    /** The default {@code wal_keep_size} of 128 MB, and as much again for checkpoints. */
     private static final int MAX_SEGMENTS = 16;
 
     @Test

@@ -2,7 +2,6 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.NewestPrograms;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
@@ -71,7 +70,7 @@ class NewestVersionsIT {
                             NewestPrograms.PGBACKREST.getParent() + ":" + System.getenv("PATH")));
             node.writeConfig(
                     TestRepository.withBackups(LivedIn.withParameters(cluster.yaml(node)), node));
-node.set("postgresql.bin_dir", programs + "/" + OLD + "/bin");
+            node.set("postgresql.bin_dir", programs + "/" + OLD + "/bin");
             // on a busy machine, a short transaction can take seconds
             poolers.enable(
                     node,

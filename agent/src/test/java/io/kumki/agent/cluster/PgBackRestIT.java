@@ -70,10 +70,13 @@ class PgBackRestIT {
     /** The server archives, and pgBackRest reaches it through a socket. */
     private static String archiving(TestCluster cluster, TestNode node, String backrest) {
         return new YamlFile(cluster.yaml(node))
-.set("postgresql.parameters.unix_socket_directories", cluster.home().resolve("s"))
-.set("postgresql.parameters.archive_mode", "'on'")
-.set("postgresql.parameters.archive_command", "'" + backrest + " --pg1-path=" + node.data() + " archive-push %p'")
-.addFirst("postgresql.pg_hba", "local all all trust").text();
+                .set("postgresql.parameters.unix_socket_directories", cluster.home().resolve("s"))
+                .set("postgresql.parameters.archive_mode", "'on'")
+                .set(
+                        "postgresql.parameters.archive_command",
+                        "'" + backrest + " --pg1-path=" + node.data() + " archive-push %p'")
+                .addFirst("postgresql.pg_hba", "local all all trust")
+                .text();
     }
 
     private static void backrest(TestCluster cluster, String backrest, String... arguments)
@@ -126,13 +129,16 @@ class PgBackRestIT {
 
             TestNode fresh = restored.nodes.getFirst();
             fresh.set("bootstrap.method", "pitr");
-fresh.set("bootstrap.pitr", """
+            fresh.set(
+                    "bootstrap.pitr",
+"""
 command: >-
   %s --pg1-path=%s --type=time --target="%s"
   --target-action=promote --archive-mode=off restore
 no_params: true
 keep_existing_recovery_conf: true
-""".formatted(backrest, fresh.data(), target));
+"""
+                            .formatted(backrest, fresh.data(), target));
             fresh.start();
             assertThat(restored.awaitLeader(LIMIT)).isSameAs(fresh);
 
@@ -151,7 +157,10 @@ keep_existing_recovery_conf: true
             throws IOException {
         TestNode replica = cluster.addNode("n2");
         String own = backrest + " --pg1-path=" + replica.data();
-        replica.edit(file -> file.setAll("postgresql", """
+        replica.edit(file ->
+                file.setAll(
+                        "postgresql",
+"""
 create_replica_methods: [pgbackrest, basebackup]
 pgbackrest:
   command: %1$s --type=standby --delta restore
@@ -160,7 +169,8 @@ pgbackrest:
 basebackup: {checkpoint: fast}
 recovery_conf:
   restore_command: '%1$s archive-get %%f "%%p"'
-""".formatted(own)));
+"""
+                                .formatted(own)));
         replica.start();
         cluster.awaitHealthy();
         assertThat(Files.readString(replica.log()))

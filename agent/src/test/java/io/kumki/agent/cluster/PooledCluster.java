@@ -48,15 +48,18 @@ abstract class PooledCluster {
         for (TestNode node : cluster.nodes) {
             toEtcd.put(node, new UnreliableProxy(cluster.etcd.endpoint(0)));
             readPorts.put(node, FreePort.next());
-            node.edit(file -> file.set("postgresql.parameters.ssl", "'on'")
-.set("postgresql.parameters.ssl_cert_file", keys.file("server.crt"))
-.set("postgresql.parameters.ssl_key_file", keys.file("server.key"))
-.set("postgresql.authentication.replication.sslmode", "verify-ca")
-.set("postgresql.authentication.replication.sslrootcert", keys.file("ca.crt"))
-.addFirst("postgresql.pg_hba", "host all +banned localhost reject")
-.addFirst("postgresql.pg_hba", "hostnossl all app 127.0.0.9/8 reject"));
-node.set("etcd3.use_proxies", true);
-node.set("etcd3.hosts", toEtcd.get(node).endpoint().getAuthority());
+            node.edit(file ->
+                    file.set("postgresql.parameters.ssl", "'on'")
+                            .set("postgresql.parameters.ssl_cert_file", keys.file("server.crt"))
+                            .set("postgresql.parameters.ssl_key_file", keys.file("server.key"))
+                            .set("postgresql.authentication.replication.sslmode", "verify-ca")
+                            .set(
+                                    "postgresql.authentication.replication.sslrootcert",
+                                    keys.file("ca.crt"))
+                            .addFirst("postgresql.pg_hba", "host all +banned localhost reject")
+                            .addFirst("postgresql.pg_hba", "hostnossl all app 127.0.0.9/8 reject"));
+            node.set("etcd3.use_proxies", true);
+            node.set("etcd3.hosts", toEtcd.get(node).endpoint().getAuthority());
             configure(node, "hold_timeout: 60");
             node.start();
             // the older version leads first, so that every database gets the login function

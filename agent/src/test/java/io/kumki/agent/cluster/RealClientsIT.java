@@ -3,7 +3,6 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kumki.agent.postgres.InstalledPostgres;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -85,12 +84,15 @@ class RealClientsIT {
     private void start() throws Exception {
         for (TestNode node : cluster.nodes) {
             Path dumps = Files.createDirectories(cluster.home().resolve("dumps"));
-node.set("dumps", "{directory: " + dumps + ", filter: app}");
-node.set("postgresql.bin_dir", SERVERS + "/15/bin");
-node.edit(file -> file.setAll(TestCluster.DCS_PARAMETERS, "{wal_level: logical, max_standby_streaming_delay: -1, wal_retrieve_retry_interval: 500}"));
-for (String role : List.of("superuser", "replication", "rewind")) {
-node.set("postgresql.authentication." + role + ".next_password", NEXT_PASSWORD);
-}
+            node.set("dumps", "{directory: " + dumps + ", filter: app}");
+            node.set("postgresql.bin_dir", SERVERS + "/15/bin");
+            node.edit(file ->
+                    file.setAll(
+                            TestCluster.DCS_PARAMETERS,
+                            "{wal_level: logical, max_standby_streaming_delay: -1, wal_retrieve_retry_interval: 500}"));
+            for (String role : List.of("superuser", "replication", "rewind")) {
+                node.set("postgresql.authentication." + role + ".next_password", NEXT_PASSWORD);
+            }
             // on a busy machine, a short transaction can take seconds
             poolers.enable(node, "program: " + PGBOUNCER, "hold_timeout: 60", "drain_timeout: 10");
             node.start();

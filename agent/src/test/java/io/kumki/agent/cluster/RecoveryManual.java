@@ -25,13 +25,13 @@ final class RecoveryManual {
     /** Adds the section's setting and further keys of it to a member's configuration. */
     static String applied(String heading, String yaml, String... keys) throws IOException {
         YamlFile section = new YamlFile(block(heading, "yaml"));
-YamlFile file = new YamlFile(yaml).setAll("bootstrap", section.value("bootstrap"));
-if (section.text().contains("stanza:")) {
-file.set("bootstrap.from_backup.stanza", "it");
-}
-for (String key : keys) {
-file.setAll("bootstrap.from_backup", key);
-}
-return file.text();
+        YamlFile file = new YamlFile(yaml).setAll("bootstrap", section.value("bootstrap"));
+        if (section.text().contains("stanza:")) {
+            file.set("bootstrap.from_backup.stanza", "it");
+        }
+        for (String key : keys) {
+            file.setAll("bootstrap.from_backup", key);
+        }
+        return file.text();
     }
 }

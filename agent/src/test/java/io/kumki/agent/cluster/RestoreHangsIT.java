@@ -22,7 +22,10 @@ class RestoreHangsIT {
             TestNode node = cluster.addNode("n2");
             Path pid = cluster.home().resolve("restore-pid");
             String usual = cluster.yaml(node);
-            node.set("postgresql.recovery_conf", "{restore_command: 'echo $$ > %1$s.new; mv %1$s.new %1$s; exec sleep 600'}".formatted(pid));
+            node.set(
+                    "postgresql.recovery_conf",
+                    "{restore_command: 'echo $$ > %1$s.new; mv %1$s.new %1$s; exec sleep 600'}"
+                            .formatted(pid));
             node.start();
             // the agent asks the archive for a later timeline first, for 10 s at most
             Await.until(

@@ -236,9 +236,12 @@ class RoutineChangesIT {
                 "install %s/pg-5.kumki --root %s --recover --bin-dir /pg --data-dir /data --pooler"
                         .formatted(directory, other));
         YamlFile recovering = new YamlFile(Files.readString(other.resolve("etc/kumki/kumki.yml")));
-second.node.edit(file -> file.set("postgresql.pg_hba", recovering.value("postgresql.pg_hba"))
-.set("bootstrap.from_backup", "{mode: recovery}").remove("bootstrap.initdb").remove("bootstrap.post_bootstrap"));
-TestNode.signal("HUP", second.node.agentPid());
+        second.node.edit(file ->
+                file.set("postgresql.pg_hba", recovering.value("postgresql.pg_hba"))
+                        .set("bootstrap.from_backup", "{mode: recovery}")
+                        .remove("bootstrap.initdb")
+                        .remove("bootstrap.post_bootstrap"));
+        TestNode.signal("HUP", second.node.agentPid());
         String add = "application add all --database replication --network 10.0.4.0/24";
         Await.until(
                 "the machine's own rules",

@@ -66,9 +66,9 @@ class RoutineIT {
         LivedIn shop = livesWithoutAnAgent();
         for (TestNode node : cluster.nodes) {
             node.writeConfig(LivedIn.withTablespace(cluster.yaml(node), node));
-node.set("postgresql.authentication.superuser.next_password", NEXT);
-node.set("postgresql.authentication.rewind.next_password", NEXT);
-node.set(TestCluster.DCS_PARAMETERS + ".wal_retrieve_retry_interval", 500);
+            node.set("postgresql.authentication.superuser.next_password", NEXT);
+            node.set("postgresql.authentication.rewind.next_password", NEXT);
+            node.set(TestCluster.DCS_PARAMETERS + ".wal_retrieve_retry_interval", 500);
             Files.writeString(secret(node), node.equals(second) ? NEXT + "-mistyped" : NEXT);
             node.environment(
                     Map.of("KUMKI_REPLICATION_NEXT_PASSWORD_FILE", secret(node).toString()));

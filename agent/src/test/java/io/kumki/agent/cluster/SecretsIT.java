@@ -112,13 +112,17 @@ class SecretsIT {
 
     private static String withSecrets(String yaml) {
         return new YamlFile(yaml)
-.set("postgresql.authentication.superuser.password", SUPERUSER)
-.set("postgresql.authentication.replication.password", REPLICATION)
-.set("postgresql.authentication.rewind.password", REWIND)
-.set("restapi.authentication", "{username: operator, password: " + API + "}")
-.set("etcd3.username", "kumki").set("etcd3.password", ETCD)
-// whatever the server is told to log, statements that hold a password aren't
-.setAll("postgresql.parameters", "{log_statement: ddl, log_replication_commands: true, log_connections: true}").text();
+                .set("postgresql.authentication.superuser.password", SUPERUSER)
+                .set("postgresql.authentication.replication.password", REPLICATION)
+                .set("postgresql.authentication.rewind.password", REWIND)
+                .set("restapi.authentication", "{username: operator, password: " + API + "}")
+                .set("etcd3.username", "kumki")
+                .set("etcd3.password", ETCD)
+                // whatever the server is told to log, statements that hold a password aren't
+                .setAll(
+                        "postgresql.parameters",
+                        "{log_statement: ddl, log_replication_commands: true, log_connections: true}")
+                .text();
     }
 
     /** Mistakes just where the secrets stand. */
@@ -129,10 +133,17 @@ class SecretsIT {
                 Map.of(
                         "other types",
                         new YamlFile(right)
-.set("postgresql.authentication.superuser.password", "[" + SUPERUSER + "]")
-.set("postgresql.authentication.replication.password", "{x: " + REPLICATION + "}")
-.set("postgresql.authentication.rewind", REWIND)
-.set("restapi.authentication", "{username: operator, passwort: " + API + "}").text(),
+                                .set(
+                                        "postgresql.authentication.superuser.password",
+                                        "[" + SUPERUSER + "]")
+                                .set(
+                                        "postgresql.authentication.replication.password",
+                                        "{x: " + REPLICATION + "}")
+                                .set("postgresql.authentication.rewind", REWIND)
+                                .set(
+                                        "restapi.authentication",
+                                        "{username: operator, passwort: " + API + "}")
+                                .text(),
                         "no YAML",
                         right + "password: '" + ETCD);
         for (var mistake : mistakes.entrySet()) {

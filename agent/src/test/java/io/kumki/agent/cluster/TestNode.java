@@ -139,9 +139,11 @@ final class TestNode {
                             .redirectErrorStream(true)
                             .redirectOutput(ProcessBuilder.Redirect.appendTo(log().toFile()))
                             .directory(dir.toFile());
-            if (Files.exists(config)
-                    && Files.readString(config).contains("bin_dir: ")) {
-                builder.environment().put("KUMKI_POSTGRESQL_BIN_INITDB", InstalledPostgres.INITDB_OF_ANY_VERSION);
+            if (Files.exists(config) && Files.readString(config).contains("bin_dir: ")) {
+                builder.environment()
+                        .put(
+                                "KUMKI_POSTGRESQL_BIN_INITDB",
+                                InstalledPostgres.INITDB_OF_ANY_VERSION);
             }
             builder.environment().putAll(environment);
             agent = builder.start();

@@ -36,7 +36,10 @@ public final class TestPoolers {
     /** Adds the section to the node's file, or replaces it. A running agent needs a reload. */
     void enable(TestNode node, String... settings) throws IOException {
         int port = ports.computeIfAbsent(node, _ -> FreePort.next());
-        node.set("pgbouncer", "{enabled: true, listen: '127.0.0.1:%s', default_pool_size: 6, %s}".formatted(port, String.join(", ", settings)));
+        node.set(
+                "pgbouncer",
+                "{enabled: true, listen: '127.0.0.1:%s', default_pool_size: 6, %s}"
+                        .formatted(port, String.join(", ", settings)));
     }
 
     /** The role and the database {@code app}, with the table {@code pooled}. */

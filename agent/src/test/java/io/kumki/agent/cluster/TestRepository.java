@@ -42,7 +42,7 @@ final class TestRepository {
         for (TestNode node : cluster.nodes) {
             node.environment(Map.of("PATH", bin + ":" + System.getenv("PATH")));
             node.writeConfig(withBackups(cluster.yaml(node), node));
-node.edit(file -> file.addLast("bootstrap.initdb", "wal-segsize: '1'"));
+            node.edit(file -> file.addLast("bootstrap.initdb", "wal-segsize: '1'"));
         }
     }
 
@@ -56,7 +56,10 @@ node.edit(file -> file.addLast("bootstrap.initdb", "wal-segsize: '1'"));
 
     /** pgBackRest logs in through the unix socket. */
     static String withSocket(String yaml, TestNode node) {
-        return new YamlFile(yaml).set("postgresql.parameters.unix_socket_directories", node.dir.getParent()).addFirst("postgresql.pg_hba", "local all all trust").text();
+        return new YamlFile(yaml)
+                .set("postgresql.parameters.unix_socket_directories", node.dir.getParent())
+                .addFirst("postgresql.pg_hba", "local all all trust")
+                .text();
     }
 
     private static Path writeConfig(TestNode node) throws IOException {

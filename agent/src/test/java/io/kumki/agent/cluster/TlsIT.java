@@ -119,31 +119,48 @@ class TlsIT {
 
     /** The key is locked, and a member calls as a client with what it serves with. */
     private static String restByCertificate(String yaml, TestKeys keys) {
-        return new YamlFile(yaml).set("restapi.certfile", keys.file("server.crt")).set("restapi.keyfile", keys.file("server.key")).set("restapi.cafile", keys.file("ca.crt")).set("restapi.verify_client", "required").text()
+        return new YamlFile(yaml)
+                        .set("restapi.certfile", keys.file("server.crt"))
+                        .set("restapi.keyfile", keys.file("server.key"))
+                        .set("restapi.cafile", keys.file("ca.crt"))
+                        .set("restapi.verify_client", "required")
+                        .text()
                 + "\nctl: {certfile: %s, keyfile: %s, keyfile_password: \"key's pass\"}\n"
                         .formatted(keys.file("replicator.crt"), keys.file("replicator.locked"));
     }
 
     private static String byCertificate(String yaml, TestKeys keys) {
         String tls = "sslmode: verify-full, sslrootcert: %s, ".formatted(keys.file("ca.crt"));
-        return new YamlFile(yaml).set("postgresql.authentication.superuser", "{username: postgres, %ssslcert: %s, sslkey: %s, sslcrl: %s}"
+        return new YamlFile(yaml)
+                .set(
+                        "postgresql.authentication.superuser",
+                        "{username: postgres, %ssslcert: %s, sslkey: %s, sslcrl: %s}"
                                 .formatted(
                                         tls,
                                         keys.file("postgres.crt"),
                                         keys.file("postgres.pkcs1"),
                                         keys.file("ca.crl")))
-                .set("postgresql.authentication.replication", "{username: replicator, %ssslcert: %s, sslkey: %s, sslpassword: \"key's pass\", gssencmode: disable}"
+                .set(
+                        "postgresql.authentication.replication",
+                        "{username: replicator, %ssslcert: %s, sslkey: %s, sslpassword: \"key's pass\", gssencmode: disable}"
                                 .formatted(
                                         tls,
                                         keys.file("replicator.crt"),
                                         keys.file("replicator.locked")))
-                .set("postgresql.authentication.rewind", "{username: rewinder, %ssslcert: %s, sslkey: %s, channel_binding: disable}"
+                .set(
+                        "postgresql.authentication.rewind",
+                        "{username: rewinder, %ssslcert: %s, sslkey: %s, channel_binding: disable}"
                                 .formatted(
                                         tls, keys.file("rewinder.crt"), keys.file("rewinder.sec1")))
-                .set("postgresql.pg_hba", """
+                .set(
+                        "postgresql.pg_hba",
+"""
 - hostssl all postgres,rewinder 127.0.0.1/32 cert
 - hostssl replication replicator 127.0.0.1/32 cert
-""").setAll("postgresql.parameters", """
+""")
+                .setAll(
+                        "postgresql.parameters",
+"""
 ssl: true
 ssl_ca_file: %s
 ssl_cert_file: %s
@@ -151,7 +168,12 @@ ssl_key_file: %s
 logging_collector: true
 log_connections: true
 log_filename: server.log
-""".formatted(keys.file("ca.crt"), keys.file("server.crt"), keys.file("server.key"))).text();
+"""
+                                .formatted(
+                                        keys.file("ca.crt"),
+                                        keys.file("server.crt"),
+                                        keys.file("server.key")))
+                .text();
     }
 
     private static void byPassword(TestNode node) throws SQLException {

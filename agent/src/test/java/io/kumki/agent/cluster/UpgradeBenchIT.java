@@ -19,7 +19,8 @@ class UpgradeBenchIT {
         try (UpgradeCluster it = new UpgradeCluster()) {
             // one row fills a page
             it.start(
-                    (yaml, _) -> new YamlFile(yaml).set("postgresql.parameters.fsync", "'on'").text(),
+                    (yaml, _) ->
+                            new YamlFile(yaml).set("postgresql.parameters.fsync", "'on'").text(),
                     Stream.concat(
                                     Stream.of(
                                             "CREATE TABLE bulk (filler text) WITH (fillfactor = 10, autovacuum_enabled = off)"),

@@ -3,7 +3,6 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.common.tls.TestKeys;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,11 +50,12 @@ class UpgradeCheckIT {
                             "PGBACKREST_ENABLED",
                             "true"));
             node.writeConfig(TestRepository.withBackups(cluster.yaml(node), node));
-node.edit(file -> file.set("postgresql.bin_dir", PROGRAMS + "/17/bin")
-.addLast("bootstrap.initdb", "locale-provider: builtin")
-.addLast("bootstrap.initdb", "builtin-locale: C")
-.addLast("bootstrap.initdb", "locale: C.UTF-8")
-.addLast("bootstrap.initdb", "wal-segsize: '1'"));
+            node.edit(file ->
+                    file.set("postgresql.bin_dir", PROGRAMS + "/17/bin")
+                            .addLast("bootstrap.initdb", "locale-provider: builtin")
+                            .addLast("bootstrap.initdb", "builtin-locale: C")
+                            .addLast("bootstrap.initdb", "locale: C.UTF-8")
+                            .addLast("bootstrap.initdb", "wal-segsize: '1'"));
             Files.writeString(
                     node.dir.resolve("pgbackrest.conf"),
                     "colour=blue\n",

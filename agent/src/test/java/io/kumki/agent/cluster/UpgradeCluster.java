@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.features.upgrade.UpgradeShelf;
-import io.kumki.agent.postgres.InstalledPostgres;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,7 +69,10 @@ final class UpgradeCluster implements AutoCloseable {
                     Map.of("PATH", PROGRAMS.resolve("backup") + ":" + System.getenv("PATH")));
             node.writeConfig(
                     edit.apply(
-                            new YamlFile(UserSettings.applied(layout, cluster.yaml(node), node.dir)).set("postgresql.bin_dir", PROGRAMS + "/15/bin").set(TestCluster.DCS_PARAMETERS + ".wal_level", "logical").text(),
+                            new YamlFile(UserSettings.applied(layout, cluster.yaml(node), node.dir))
+                                    .set("postgresql.bin_dir", PROGRAMS + "/15/bin")
+                                    .set(TestCluster.DCS_PARAMETERS + ".wal_level", "logical")
+                                    .text(),
                             node));
             poolers.enable(node, "hold_timeout: " + holdSeconds);
             node.start();

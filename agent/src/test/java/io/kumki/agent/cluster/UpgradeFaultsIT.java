@@ -29,35 +29,35 @@ class UpgradeFaultsIT {
     @Timeout(value = 40, unit = TimeUnit.MINUTES)
     void aKilledAgentLosesNoRowAtAnyStep() throws Exception {
         try (UpgradeCluster it = new UpgradeCluster()) {
-start(it);
+            start(it);
             List<TestNode> both = List.of(it.leader, it.standby);
-attempt(it, both, List.of(UpgradeJob.STOP));
-attempt(it, both, List.of(UpgradeJob.LINK));
-for (TestNode victim : List.of(it.standby, it.leader)) {
-// the member that survives must give up its part too
-attempt(it, List.of(victim), List.of(UpgradeJob.CONVERT));
-attempt(it, List.of(victim), List.of(UpgradeJob.INSTALL, UpgradeJob.FINISH));
-it.assertStandbysPassAmcheck(major);
-}
-}
-}
+            attempt(it, both, List.of(UpgradeJob.STOP));
+            attempt(it, both, List.of(UpgradeJob.LINK));
+            for (TestNode victim : List.of(it.standby, it.leader)) {
+                // the member that survives must give up its part too
+                attempt(it, List.of(victim), List.of(UpgradeJob.CONVERT));
+                attempt(it, List.of(victim), List.of(UpgradeJob.INSTALL, UpgradeJob.FINISH));
+                it.assertStandbysPassAmcheck(major);
+            }
+        }
+    }
 
-/** These steps stop no server and change no data. */
-@Test
-@Tag("release")
-void noClientNoticesAKillBeforeTheStop() throws Exception {
-try (UpgradeCluster it = new UpgradeCluster()) {
-start(it);
-for (UpgradeJob step : EnumSet.range(UpgradeJob.PREPARE, UpgradeJob.HOLD)) {
-attempt(it, List.of(it.leader, it.standby), List.of(step));
-}
-}
-}
+    /** These steps stop no server and change no data. */
+    @Test
+    @Tag("release")
+    void noClientNoticesAKillBeforeTheStop() throws Exception {
+        try (UpgradeCluster it = new UpgradeCluster()) {
+            start(it);
+            for (UpgradeJob step : EnumSet.range(UpgradeJob.PREPARE, UpgradeJob.HOLD)) {
+                attempt(it, List.of(it.leader, it.standby), List.of(step));
+            }
+        }
+    }
 
-private static void start(UpgradeCluster it) throws Exception {
-it.holdSeconds = 120; // an agent starts slowly on a busy machine
-it.start((yaml, _) -> yaml);
-}
+    private static void start(UpgradeCluster it) throws Exception {
+        it.holdSeconds = 120; // an agent starts slowly on a busy machine
+        it.start((yaml, _) -> yaml);
+    }
 
     /** Upgrades to the next version under load, and kills the victims at each of these steps. */
     private void attempt(UpgradeCluster it, List<TestNode> victims, List<UpgradeJob> steps)

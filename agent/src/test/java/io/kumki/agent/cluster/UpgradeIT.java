@@ -22,7 +22,11 @@ class UpgradeIT {
         try (UpgradeCluster it = new UpgradeCluster()) {
             // PostgreSQL 18 would turn checksums on by default
             it.start((yaml, node) ->
-                    new YamlFile(TestRepository.withBackups(LivedIn.withParameters(yaml), node)).set("postgresql.use_unix_socket", true).removeItem("bootstrap.initdb", "data-checksums").set(TestCluster.DCS_PARAMETERS + ".wal_log_hints", "'on'").text());
+                    new YamlFile(TestRepository.withBackups(LivedIn.withParameters(yaml), node))
+                            .set("postgresql.use_unix_socket", true)
+                            .removeItem("bootstrap.initdb", "data-checksums")
+                            .set(TestCluster.DCS_PARAMETERS + ".wal_log_hints", "'on'")
+                            .text());
             it.addSlot();
             it.awaitBackupOf(15);
             try (Connection client = it.poolers.connect(it.leader)) {
@@ -35,21 +39,27 @@ class UpgradeIT {
             it.startConsumer();
             long rows = underLoad(it, 17, 1);
             LivedIn lived = readyForAnUpgrade(it);
-long laterRows = continuesToVersion18(it, rows);
-lived.assertUnchangedAfter("a major upgrade", it.leader);
-undoes(it, rows, laterRows);
-// the reserve was copied before that setting was made
-lived.assertAfter("its undo", it.reserve, Stream.concat(LivedIn.ONLY_ON_THE_PRIMARY.stream(), Stream.of("setting of the server")).toList());
-}
-}
+            long laterRows = continuesToVersion18(it, rows);
+            lived.assertUnchangedAfter("a major upgrade", it.leader);
+            undoes(it, rows, laterRows);
+            // the reserve was copied before that setting was made
+            lived.assertAfter(
+                    "its undo",
+                    it.reserve,
+                    Stream.concat(
+                                    LivedIn.ONLY_ON_THE_PRIMARY.stream(),
+                                    Stream.of("setting of the server"))
+                            .toList());
+        }
+    }
 
-private static LivedIn readyForAnUpgrade(UpgradeCluster it) throws Exception {
-LivedIn lived = new LivedIn(it.leader);
-assertThat(it.upgrade(1, "--to=18", "--check")).contains("'payment' is prepared");
-lived.commitPrepared(it.leader);
-lived.consume(it.leader);
-return lived;
-}
+    private static LivedIn readyForAnUpgrade(UpgradeCluster it) throws Exception {
+        LivedIn lived = new LivedIn(it.leader);
+        assertThat(it.upgrade(1, "--to=18", "--check")).contains("'payment' is prepared");
+        lived.commitPrepared(it.leader);
+        lived.consume(it.leader);
+        return lived;
+    }
 
     /** From version 17 on, pg_upgrade carries the logical slot. Returns the number of rows. */
     private static long continuesToVersion18(UpgradeCluster it, long before) throws Exception {
@@ -68,7 +78,8 @@ return lived;
     /** The reserve has the rows that the clients had written when the primary stopped. */
     private static void undoes(UpgradeCluster it, long leastRows, long mostRows) throws Exception {
         it.leader.execute("DELETE FROM orders");
-        assertThat(it.upgrade(0, "--undo")).contains("You lose every commit", LivedIn.UNLOGGED_WARNING, LivedIn.SLOT_WARNING);
+        assertThat(it.upgrade(0, "--undo"))
+                .contains("You lose every commit", LivedIn.UNLOGGED_WARNING, LivedIn.SLOT_WARNING);
         it.cluster.awaitHealthy();
         long rows = UpgradeCluster.pooledRows(it.reserve);
         assertThat(rows).isBetween(leastRows, mostRows);

@@ -105,7 +105,9 @@ enum UserSettings {
             basebackup.add(option);
         }
         if (settings.contains(TABLESPACE)) {
-            file.set("bootstrap.post_bootstrap", "psql -X -v ON_ERROR_STOP=1 -f " + nodeDirectory.resolve("space.sql"));
+            file.set(
+                    "bootstrap.post_bootstrap",
+                    "psql -X -v ON_ERROR_STOP=1 -f " + nodeDirectory.resolve("space.sql"));
             for (String source : List.of("n1", "n2", "n3")) {
                 basebackup.add(
                         "tablespace-mapping: %s/space=%s/space"
@@ -113,12 +115,17 @@ enum UserSettings {
             }
         }
         if (!basebackup.isEmpty()) {
-            file.set("postgresql.basebackup", "[checkpoint: fast, " + String.join(", ", basebackup) + "]");
+            file.set(
+                    "postgresql.basebackup",
+                    "[checkpoint: fast, " + String.join(", ", basebackup) + "]");
         }
         if (settings.contains(STRICT_HBA)) {
-            file.removeItem("postgresql.pg_hba", TestCluster.ADMITS_ALL).addFirst("postgresql.pg_hba", "host postgres postgres,rewinder 127.0.0.1/32 scram-sha-256");
-}
-return file.text();
+            file.removeItem("postgresql.pg_hba", TestCluster.ADMITS_ALL)
+                    .addFirst(
+                            "postgresql.pg_hba",
+                            "host postgres postgres,rewinder 127.0.0.1/32 scram-sha-256");
+        }
+        return file.text();
     }
 
     /** Lines for {@code postgresql.parameters}. */

@@ -179,9 +179,7 @@ class VerdictIT {
         watched.awaitEvidence("it lacks the segment " + lost, "restore", "at_risk");
         // other settings make the leader read the repository now
         for (TestNode node : cluster.nodes) {
-            reload(
-                    node,
-                    new YamlFile(Files.readString(node.config())).set("backup.keep_full", 3));
+            reload(node, new YamlFile(Files.readString(node.config())).set("backup.keep_full", 3));
         }
         Await.until(
                 "a new backup for " + lost,

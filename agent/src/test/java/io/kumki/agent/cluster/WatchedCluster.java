@@ -59,15 +59,20 @@ final class WatchedCluster {
                         job-retry=0
                         """
                                 .formatted(cluster.home(), node.dir));
-        node.edit(file -> file.remove("postgresql.parameters.fsync")
-.set("postgresql.parameters.checkpoint_completion_target", 0)
-.set("postgresql.parameters.unix_socket_directories", cluster.home())
-.set("postgresql.pre_promote", "sh -c 'while [ -e " + hold + " ]; do sleep 0.1; done'")
-.addFirst("postgresql.pg_hba", "local all all scram-sha-256")
-.addFirst("postgresql.pg_hba", "local all postgres trust")
-.set("restapi.authentication", "{username: admin, password: s3cret}")
-.set("backup", "{enabled: true, stanza: it, config: " + config + "}")
-.set("pgbouncer", "{enabled: true, listen: '127.0.0.1:" + FreePort.next() + "'}"));
+        node.edit(file ->
+                file.remove("postgresql.parameters.fsync")
+                        .set("postgresql.parameters.checkpoint_completion_target", 0)
+                        .set("postgresql.parameters.unix_socket_directories", cluster.home())
+                        .set(
+                                "postgresql.pre_promote",
+                                "sh -c 'while [ -e " + hold + " ]; do sleep 0.1; done'")
+                        .addFirst("postgresql.pg_hba", "local all all scram-sha-256")
+                        .addFirst("postgresql.pg_hba", "local all postgres trust")
+                        .set("restapi.authentication", "{username: admin, password: s3cret}")
+                        .set("backup", "{enabled: true, stanza: it, config: " + config + "}")
+                        .set(
+                                "pgbouncer",
+                                "{enabled: true, listen: '127.0.0.1:" + FreePort.next() + "'}"));
     }
 
     void archiveSomething() throws SQLException {

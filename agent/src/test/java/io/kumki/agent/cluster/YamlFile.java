@@ -63,7 +63,8 @@ final class YamlFile {
 
     /** Removes a list's item that is a plain text. */
     YamlFile removeItem(String path, String item) {
-        if (!items(path).removeIf(old -> old instanceof ScalarNode s && s.getValue().equals(item))) {
+        if (!items(path)
+                .removeIf(old -> old instanceof ScalarNode s && s.getValue().equals(item))) {
             throw new AssertionError("the list " + path + " has no item " + item);
         }
         return this;
@@ -131,8 +132,8 @@ final class YamlFile {
     private static String print(Node node) {
         DumperOptions options = new DumperOptions();
         options.setSplitLines(false);
-options.setIndicatorIndent(2);
-options.setIndentWithIndicator(true);
+        options.setIndicatorIndent(2);
+        options.setIndentWithIndicator(true);
         StringWriter text = new StringWriter();
         new Yaml(options).serialize(node, text);
         return text.toString();

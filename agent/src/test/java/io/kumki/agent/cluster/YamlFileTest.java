@@ -11,7 +11,10 @@ class YamlFileTest {
 
     @Test
     void editsOnlyTheNamedKeys() {
-        file.set("a.c.d", 2).setAll("a.c", "{e: '3'}").addFirst("list", "w").removeItem("list", "y");
+        file.set("a.c.d", 2)
+                .setAll("a.c", "{e: '3'}")
+                .addFirst("list", "w")
+                .removeItem("list", "y");
 
         assertThat(file.text()).isEqualTo("a:\n  b: 'off'\n  c: {d: 2, e: '3'}\nlist: [w, x]\n");
     }

@@ -26,7 +26,8 @@ public final class InstalledPostgres {
      * The same program for every version, as a value of {@code bin_name}. The agent appends it to a
      * version's directory, from which {@code quick-initdb} then reads the version.
      */
-    public static final String INITDB_OF_ANY_VERSION = INITDB.startsWith(BIN) ? "initdb" : "../".repeat(16) + INITDB.substring(1);
+    public static final String INITDB_OF_ANY_VERSION =
+            INITDB.startsWith(BIN) ? "initdb" : "../".repeat(16) + INITDB.substring(1);
 
     private InstalledPostgres() {}
 

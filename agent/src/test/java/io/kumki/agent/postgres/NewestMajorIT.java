@@ -17,9 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * {@link MajorsIT} for the newest version, and what is new there. 
- */
+/** {@link MajorsIT} for the newest version, and what is new there. */
 @Tag("release")
 class NewestMajorIT {
 

@@ -7,7 +7,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tags that don't say what they seem to say. A node runs with them, and reads them as Patroni does. Any text is true, even {@code "false"}.
+ * Tags that don't say what they seem to say. A node runs with them, and reads them as Patroni does.
+ * Any text is true, even {@code "false"}.
  */
 public final class TagChecks {
 
