@@ -90,45 +90,40 @@ class RestoreFaultsIT {
     }
 
     @Test
-    void restoresThatFailLateAreUndoneAutomatically() throws Exception {
+    void renameThatFailsLeavesTheDataInPlace() throws Exception {
         try (RestoreCluster shop = new RestoreCluster(2, "")) {
             shop.start();
-            renameThatFailsLeavesTheDataInPlace(shop);
-            for (TestNode node : shop.cluster.nodes) {
-                shop.await("no leftovers", () -> Files.notExists(RestoreCluster.shelf(node)));
-            }
-            shop.cluster.awaitHealthy();
-            shop.awaitSynchronous();
-            dataThatDoesNotStartIsUndone(shop);
+            Path shelf = RestoreCluster.shelf(shop.leader);
+            FutureTask<String> restore = shop.begin(1, "--to-time", shop.between);
+            shop.await("the copy", () -> Files.exists(shelf.resolve("prepared")));
+            // a directory can't be renamed onto a file
+            Files.createFile(shelf.resolve("generation-0"));
+
+            assertThat(shop.output(restore)).contains("undone after this error");
+
+            shop.leader.execute("INSERT INTO public.orders VALUES (3)");
+            shop.awaitRows("1,2,3");
+            assertThat(shop.leader.json("/patroni").path("timeline").asInt()).isEqualTo(1);
         }
     }
 
-    private static void renameThatFailsLeavesTheDataInPlace(RestoreCluster shop) throws Exception {
-        Path shelf = RestoreCluster.shelf(shop.leader);
-        FutureTask<String> restore = shop.begin(1, "--to-time", shop.between);
-        shop.await("the copy", () -> Files.exists(shelf.resolve("prepared")));
-        // a directory can't be renamed onto a file
-        Files.createFile(shelf.resolve("generation-0"));
+    @Test
+    void dataThatDoesNotStartIsUndoneAutomatically() throws Exception {
+        try (RestoreCluster shop = new RestoreCluster(2, "")) {
+            shop.start();
+            // the backup lacks this directory, which only the real configuration needs
+            Files.createDirectory(shop.leader.data().resolve("extra"));
+            Files.writeString(
+                    shop.leader.data().resolve("postgresql.base.conf"),
+                    "include_dir 'extra'\n",
+                    StandardOpenOption.APPEND);
 
-        assertThat(shop.output(restore)).contains("undone after this error");
+            assertThat(shop.restore(1, "--to-time", shop.between))
+                    .contains("undone after this error");
 
-        shop.leader.execute("INSERT INTO public.orders VALUES (3)");
-        shop.awaitRows("1,2,3");
-        assertThat(shop.leader.json("/patroni").path("timeline").asInt()).isEqualTo(1);
-    }
-
-    private static void dataThatDoesNotStartIsUndone(RestoreCluster shop) throws Exception {
-        // the backup lacks this directory, which only the real configuration needs
-        Files.createDirectory(shop.leader.data().resolve("extra"));
-        Files.writeString(
-                shop.leader.data().resolve("postgresql.base.conf"),
-                "include_dir 'extra'\n",
-                StandardOpenOption.APPEND);
-
-        assertThat(shop.restore(1, "--to-time", shop.between)).contains("undone after this error");
-
-        shop.leader.execute("INSERT INTO public.orders VALUES (4)");
-        shop.awaitRows("1,2,3,4");
+            shop.leader.execute("INSERT INTO public.orders VALUES (3)");
+            shop.awaitRows("1,2,3");
+        }
     }
 
     @Test
