@@ -25,7 +25,7 @@ class LeaseGuardIT {
     @Test
     void serverIsDownBeforeTheLeaseEnds() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL.withTtl(5))) {
-            renameServer(cluster, cluster.nodes.getFirst());
+            renameServer(cluster.nodes.getFirst());
             cluster.nodes.getFirst().start();
             cluster.awaitLeader(LIMIT);
             cluster.nodes.getLast().start();
@@ -78,7 +78,7 @@ class LeaseGuardIT {
     }
 
     /** The server's program may have any name ({@code postgresql.bin_name}). */
-    private static void renameServer(TestCluster cluster, TestNode node) throws IOException {
+    private static void renameServer(TestNode node) throws IOException {
         Path named = node.dir.resolve("pg-of-lease-guard-it");
         Files.createSymbolicLink(named, Path.of(InstalledPostgres.BIN + "/postgres"));
         node.set("postgresql.bin_name", "{postgres: " + named + "}");
