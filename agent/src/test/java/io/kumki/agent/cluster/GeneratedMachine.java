@@ -34,16 +34,13 @@ final class GeneratedMachine {
     }
 
     void install(Path directory) {
-        InProcessCtl.run(
-                node.config(),
-                0,
-                "install %s/%s.kumki --root %s --data-dir %s --bin-dir %s --pooler"
-                        .formatted(
-                                directory,
-                                node.name,
-                                node.dir,
-                                node.data(),
-                                InstalledPostgres.BIN));
+        InProcessCtl.run(node.config(), 0, installation(directory));
+    }
+
+    /** The arguments of {@code kumkictl} that install this machine's bundle. */
+    String installation(Path directory) {
+        return "install %s/%s.kumki --root %s --data-dir %s --bin-dir %s --pooler"
+                .formatted(directory, node.name, node.dir, node.data(), InstalledPostgres.BIN);
     }
 
     Path tls(String file) {
@@ -64,6 +61,10 @@ final class GeneratedMachine {
     }
 
     void startAgent() throws IOException {
+        startAgent(Distribution.home());
+    }
+
+    void startAgent(Path distribution) throws IOException {
         Path backups = node.dir.resolve("etc/pgbackrest.conf");
         Files.writeString(
                 backups,
@@ -74,7 +75,7 @@ final class GeneratedMachine {
         node.set("postgresql.parameters.unix_socket_directories", node.dir);
         node.set("watchdog", "{mode: off}");
         node.set("backup.config", backups);
-        node.start();
+        node.startFrom(distribution);
     }
 
     private String relocated(String file) throws IOException {

@@ -13,7 +13,6 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -29,9 +28,13 @@ class UpgradeFaultsIT {
     @Timeout(value = 40, unit = TimeUnit.MINUTES)
     void aKilledAgentLosesNoRowAtAnyStep() throws Exception {
         try (UpgradeCluster it = new UpgradeCluster()) {
-            start(it);
+            it.holdSeconds = 120; // an agent starts slowly on a busy machine
+            it.start((yaml, _) -> yaml);
             List<TestNode> both = List.of(it.leader, it.standby);
-            attempt(it, both, List.of(UpgradeJob.STOP));
+            // these steps change no data yet
+            for (UpgradeJob step : EnumSet.range(UpgradeJob.PREPARE, UpgradeJob.STOP)) {
+                attempt(it, both, List.of(step));
+            }
             attempt(it, both, List.of(UpgradeJob.LINK));
             for (TestNode victim : List.of(it.standby, it.leader)) {
                 // the member that survives must give up its part too
@@ -40,23 +43,6 @@ class UpgradeFaultsIT {
                 it.assertStandbysPassAmcheck(major);
             }
         }
-    }
-
-    /** These steps stop no server and change no data. */
-    @Test
-    @Tag("release")
-    void noClientNoticesAKillBeforeTheStop() throws Exception {
-        try (UpgradeCluster it = new UpgradeCluster()) {
-            start(it);
-            for (UpgradeJob step : EnumSet.range(UpgradeJob.PREPARE, UpgradeJob.HOLD)) {
-                attempt(it, List.of(it.leader, it.standby), List.of(step));
-            }
-        }
-    }
-
-    private static void start(UpgradeCluster it) throws Exception {
-        it.holdSeconds = 120; // an agent starts slowly on a busy machine
-        it.start((yaml, _) -> yaml);
     }
 
     /** Upgrades to the next version under load, and kills the victims at each of these steps. */

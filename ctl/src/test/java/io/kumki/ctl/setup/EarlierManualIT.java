@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.ctl.CommandLineUnderTest.Result;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,15 +16,13 @@ import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs each {@code kumkictl init} of an earlier release's manual with that release and with this
  * build, and compares the results. It also upgrades that release's directory and machine.
- *
- * <p>The variable {@code RELEASES} lists the commits. The default is the last release.
  */
 class EarlierManualIT {
 
@@ -98,14 +95,18 @@ class EarlierManualIT {
     private final Set<Difference> seen = new HashSet<>();
     private final Set<String> unexplained = new TreeSet<>();
 
-    static Stream<String> releases() throws IOException {
-        String last = Files.readString(Path.of("../tools/last-release"));
-        return Stream.of(System.getenv().getOrDefault("RELEASES", last).strip().split(" ", -1));
+    @Test
+    void theLastRelease() throws Exception {
+        assertEachDifferenceHasAReason(Files.readString(Path.of("../tools/last-release")).strip());
     }
 
-    @ParameterizedTest
-    @MethodSource("releases")
-    void eachDifferenceHasAReason(String release) throws Exception {
+    @Test
+    @Tag("release")
+    void theEditionOfFive() throws Exception {
+        assertEachDifferenceHasAReason(FIVE);
+    }
+
+    private void assertEachDifferenceHasAReason(String release) throws Exception {
         assumeTrue(
                 Files.exists(distribution(release)),
                 "NOT TESTED: run tools/deps/fetch-release " + release);
