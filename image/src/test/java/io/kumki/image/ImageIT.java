@@ -294,15 +294,15 @@ class ImageIT {
     void anotherImagesBuildArgumentsAreAnsweredWithOurs() {
         Result build =
                 Docker.tryDocker(
-                        ("build --force-rm --target arguments --build-arg POSTGRES_MAJOR_VERSION=13 --build-arg BUILD_TIMESCALE=true --build-arg DISTRO=debian --build-arg BASE="
+                        ("build --force-rm --target arguments --build-arg POSTGRES_MAJOR_VERSION=13 --build-arg BUILD_TIMESCALE=true --build-arg DISTRO=debian --build-arg IMAGE_VERSION=1.2.3 --build-arg BASE="
                                         + Docker.BASE
                                         + " ..")
                                 .split(" ", -1));
 
         assertThat(build.exitCode()).as(build.output()).isNotZero();
         assertThat(build.output())
-                .contains("set PG_MAJOR", "add timescaledb to EXTENSIONS")
-                .doesNotContain("ERROR: DISTRO");
+                .contains("set PG_MAJOR", "add timescaledb to EXTENSIONS", "WARNING: IMAGE_VERSION")
+                .doesNotContain("ERROR: DISTRO", "ERROR: IMAGE_VERSION");
     }
 
     /** Before anything is built. */
