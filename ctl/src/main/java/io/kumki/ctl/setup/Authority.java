@@ -31,6 +31,7 @@ import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+import org.bouncycastle.util.IPAddress;
 
 /**
  * A certificate authority. Bouncy Castle encodes the certificates, and the JDK makes the keys and
@@ -47,14 +48,18 @@ record Authority(TlsIdentity identity) {
     private static final int SERIAL_BITS = 127;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    /** The subject has a random part, because verifiers confuse CAs of the same name. */
     static Authority create(String cluster, String purpose, Instant now) {
+        return create(cluster, purpose, now, LIFE);
+    }
+
+    /** The subject has a random part, because verifiers confuse CAs of the same name. */
+    static Authority create(String cluster, String purpose, Instant now, Duration life) {
         X500Principal subject =
                 new X500Principal("CN=%s %08x, O=%s".formatted(purpose, RANDOM.nextInt(), cluster));
         try {
             KeyPair keys = newKeys();
             X509v3CertificateBuilder draft =
-                    draft(subject, subject, keys, now, now.plus(LIFE))
+                    draft(subject, subject, keys, now, now.plus(life))
                             .addExtension(Extension.basicConstraints, true, new BasicConstraints(0))
                             .addExtension(
                                     Extension.keyUsage,
@@ -70,12 +75,16 @@ record Authority(TlsIdentity identity) {
         return identity.chain().getFirst().getNotAfter().toInstant();
     }
 
-    /**
-     * A new key, and a certificate for both a server and a client. It ends no later than this CA.
-     */
+    /** A new key, and a certificate for both a server and a client. */
     TlsIdentity issue(String name, List<String> hosts, Instant now) {
+        return issue(name, hosts, now, CERTIFICATE_LIFE, CertificateUse.SERVER_AND_CLIENT);
+    }
+
+    /** A new key, and a certificate that ends no later than this CA. */
+    TlsIdentity issue(
+            String name, List<String> hosts, Instant now, Duration life, CertificateUse use) {
         X509Certificate own = identity.chain().getFirst();
-        Instant end = Collections.min(List.of(now.plus(CERTIFICATE_LIFE), validUntil()));
+        Instant end = Collections.min(List.of(now.plus(life), validUntil()));
         try {
             KeyPair keys = newKeys();
             X509v3CertificateBuilder draft =
@@ -94,11 +103,7 @@ record Authority(TlsIdentity identity) {
                             .addExtension(
                                     Extension.extendedKeyUsage,
                                     false,
-                                    new ExtendedKeyUsage(
-                                            new KeyPurposeId[] {
-                                                KeyPurposeId.id_kp_serverAuth,
-                                                KeyPurposeId.id_kp_clientAuth
-                                            }))
+                                    new ExtendedKeyUsage(purposes(use)))
                             .addExtension(
                                     Extension.authorityKeyIdentifier,
                                     false,
@@ -115,14 +120,25 @@ record Authority(TlsIdentity identity) {
         }
     }
 
-    /** An address is also listed as a name, because libpq before 15 reads only names. */
+    private static KeyPurposeId[] purposes(CertificateUse use) {
+        return switch (use) {
+            case SERVER -> new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth};
+            case SERVER_AND_CLIENT ->
+                    new KeyPurposeId[] {
+                        KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
+                    };
+        };
+    }
+
+    /** An IPv4 address is also listed as a name, because libpq before 15 reads only names. */
     private static GeneralNames alternativeNames(List<String> hosts) {
         return new GeneralNames(
                 Stream.concat(
                                 hosts.stream()
+                                        .filter(host -> !IPAddress.isValidIPv6(host))
                                         .map(host -> new GeneralName(GeneralName.dNSName, host)),
                                 hosts.stream()
-                                        .filter(Syntax.ADDRESS::matches)
+                                        .filter(IPAddress::isValid)
                                         .map(host -> new GeneralName(GeneralName.iPAddress, host)))
                         .distinct()
                         .toArray(GeneralName[]::new));

@@ -7,15 +7,19 @@ import java.util.function.UnaryOperator;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The commands that write bundles with new certificates. They need no running cluster. */
+/** The commands that write new certificates. They need no running cluster. */
 @Command(
         name = "certificates",
-        description = "Renew the certificates that init made, or replace their CAs.",
-        subcommands = {CertificatesCommand.Renew.class, CertificatesCommand.ReplaceCa.class})
+        description = "Renew or issue certificates, or replace their CAs.",
+        subcommands = {
+            CertificatesCommand.Renew.class,
+            CertificatesCommand.ReplaceCa.class,
+            IssueCommand.class
+        })
 public final class CertificatesCommand extends CtlCommand {
     @Override
     public Integer call() {
-        throw wrongUsage("Missing command: renew or replace-ca.");
+        throw wrongUsage("Missing command: renew, replace-ca or issue.");
     }
 
     @Command(
