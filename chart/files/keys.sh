@@ -25,6 +25,45 @@ read_passwords() {
     done
 }
 
+issue() { # NAME ARGUMENT...
+    local said
+    said=$(kumkictl certificates issue --directory "$keys" --cluster "$KUMKI_SCOPE" "$@" 2>&1) && return
+    [[ $(kumkictl certificates --help 2>&1) == *" issue "* ]] ||
+        refuse "the release needs a new $1.crt, but the image is too old to issue it; build the image from this chart's source, and name it in image.tag"
+    refuse "can't issue $1.crt; check tls.extraNames. $said"
+}
+
+names_of() { # SERVICE...
+    local service zone
+    zone=$(grep -oP '^search.* \Ksvc\.\S+' /etc/resolv.conf || echo svc.cluster.local)
+    echo localhost
+    for service; do printf '%s\n' "$service"{,".$JOB_NAMESPACE"{,.svc,".$zone"}}; done
+}
+
+# etcd has a CA of its own, so no other certificate opens it. Without that CA's key, no second certificate can be made.
+make_etcd_certificate() {
+    local names
+    [ ! -s "$keys/etcd.crt" ] || return 0
+    mapfile -t names < <(names_of "$KUMKI_SCOPE"-etcd-{0,1,2})
+    rm -f "$keys/etcd-ca.crt"
+    issue etcd --ca etcd-ca --years 30 "${names[@]}"
+    rm "$keys/etcd-ca.key"
+}
+
+# A certificate stays until its last year, unless server.request differs. That file must keep its form, or each release would get a new one.
+make_server_certificate() {
+    local names request
+    mapfile -t names < <(names_of "$KUMKI_SCOPE"-{primary,standbys,pooler} "*.$KUMKI_SCOPE-members" && grep -o '\S\+' <<<"$JOB_TLS_NAMES")
+    request="$(printf '%s\n' "${names[@]}" | sed -E 's/^[0-9.]+$|.*:.*/IP:&/; t; s/^/DNS:/' | paste -sd ,) $JOB_TLS_RENEWAL"
+    if holds "$keys/server.request" "$request" &&
+        openssl verify -CAfile "$keys/ca.crt" -attime $((EPOCHSECONDS + 365 * 86400)) "$keys/server.crt" &>/dev/null; then
+        return
+    fi
+    echo "issuing a certificate for the Services"
+    issue server --years 10 --server-only "${names[@]}"
+    printf %s "$request" >"$keys/server.request"
+}
+
 # The members read their passwords from this copy, which only rotate.sh changes. So a changed Secret locks none of them out.
 complete_keys() {
     local name secret

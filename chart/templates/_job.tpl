@@ -49,8 +49,8 @@ TLS_RENEWAL: {{ $tls.renewal | default "" | toJson }}
 {{- /* The scripts are arguments, because the first Job runs before Helm updates any ConfigMap. */}}
 {{- $parts := dict
   "prepare" "job earlier prepare"
-  "keys" "job api gitops certificates keys"
-  "apply" "job earlier api certificates keys rotate effects apply setup finish"
+  "keys" "job api gitops keys"
+  "apply" "job earlier api keys rotate effects apply setup finish"
   "test" "job earlier effects test" }}
 {{- $script := "" }}
 {{- range get $parts $name | splitList " " }}

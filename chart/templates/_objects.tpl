@@ -46,7 +46,7 @@ annotations: {{ toJson . }}
 {{- define "kumki.container" -}}
 {{- $all := (first .).Values }}
 {{- $image := (get (dict "etcd" $all.etcd "postgrest" $all.postgrest) (last .) | default $all).image -}}
-image: "{{ $image.repository }}:{{ or (get $image "tag" | include "kumki.text") (include "kumki.defaultTag" .) }}"
+image: "{{ include "kumki.image" . }}"
 imagePullPolicy: {{ $image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:

@@ -3,11 +3,7 @@
 {{/* The account that upgrades a release from before 0.6 may have no rights to claims, and then can't grant any. */}}
 {{- define "kumki.growsVolumes" -}}
 {{- $grows := .Values.growNewVolumes }}
-{{- if not (kindIs "bool" $grows) }}
-{{- $deployed := include "kumki.deployed" (list . "member") | fromJson }}
-{{- $grows = and (not $deployed) (include "kumki.byHelm" .) }}
-{{- range $deployed.initContainers }}{{ $grows = or $grows (eq .name "grow-volumes") }}{{ end }}
-{{- end }}
+{{- if not (kindIs "bool" $grows) }}{{ $grows = not (include "kumki.keeps" (list . "volumes")) }}{{ end }}
 {{- if and $grows (not .Values.standalone) }}true{{ end }}
 {{- end }}
 

@@ -4,6 +4,9 @@
 {{- if eq (toString .Values.enabled) "false" }}
 {{- fail (printf "enabled = false: only a parent chart can leave this chart out; add \"condition: %s.enabled\" to its dependency" .Chart.Name) }}
 {{- end }}
+{{- if not (has (.Values.edition | default "0.6" | toString) (list "0.5" "0.6")) }}
+{{- fail (printf "edition = %v: this chart has the editions 0.5 and 0.6; choose 0.6 for a new release" .Values.edition) }}
+{{- end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" $name) }}
 {{- fail (printf "%s %s can't be part of a Service's name; begin with a letter, and use at most 45 letters, digits and hyphens" (empty .Values.fullnameOverride | ternary "the release's name" "fullnameOverride =") $name) }}
 {{- end }}

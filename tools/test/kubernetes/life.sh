@@ -38,10 +38,9 @@ step_last_release() {
     # The new Jobs also work with the earlier image.
     upgrade --set database.config.work_mem=5MB
     expect work_mem "$(sql "$(leader)" 'SHOW work_mem')" 5MB
-    # etcd has run with the earlier default, and keeps it.
     upgrade --set image.tag=
-    expect "the list of images" "$(images_of shop)" "kumki:$version kumki-tools:latest"
-    [[ $(field role/shop-member .rules) != *claims* ]] || fail "the upgrade has needed a right that the last release didn't"
+    expect "the list of images" "$(images_of shop)" "kumki:$version kumki-tools:$version"
+    expect "the recorded edition" "$(field statefulset/shop '.metadata.annotations.kumki\.io/edition')" 0.6
     check_cluster
     helm rollback shop 1
 }
@@ -56,6 +55,8 @@ step_open_etcd() {
 
 step_new_chart() {
     helm upgrade shop ./chart --reuse-values --set image.tag=latest
+    expect "the list of images" "$(images_of shop)" "kumki:latest kumki-tools:latest"
+    [[ $(field role/shop-member .rules) != *claims* ]] || fail "the upgrade has needed a right that the earlier release didn't"
     grep -q "WARNING: etcd's old ports" "$work/helm.log" || fail "Helm doesn't warn of the open etcd"
     doctor_says closeOldPorts || fail "doctor doesn't warn of the open etcd"
     expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" "0:2379 0:2380 1:2379 1:2380 2:2379 2:2380"

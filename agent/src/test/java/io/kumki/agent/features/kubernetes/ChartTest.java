@@ -348,7 +348,7 @@ class ChartTest {
     void newerValuesMayBeMissing() throws Exception {
         JsonNode all =
                 Helm.render(
-                        "jobs=null,openShift=null,growNewVolumes=null,etcd.podAnnotations=null,zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null,etcd.closeOldPorts=null");
+                        "edition=null,jobs=null,openShift=null,growNewVolumes=null,etcd.podAnnotations=null,zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null,etcd.closeOldPorts=null");
 
         assertThat(all).isEqualTo(Helm.render(""));
     }
@@ -409,6 +409,7 @@ class ChartTest {
                     database.pasword=x                            | pasword
                     cluster.synchronous_cross_site=prefer-remote  | prefer_remote
                     zones.readNode=true                           | readNode
+                    edition=0.7                                   | edition = 0.7
                     enabled=false                                 | condition: kumki.enabled
                     fullnameOverride=A.b                          | fullnameOverride = A.b
                     service.primary.nodePort=30432                | set service.primary.type

@@ -46,7 +46,33 @@ final class Helm {
 
     /** The objects of the release "shop", by kind and then by name without a checksum. */
     static JsonNode render(String values, String files) throws IOException, InterruptedException {
-        Result result = run("template", "shop", CHART, "--set", values, "--set-file", files);
+        return objects("template", "shop", CHART, "--set", values, "--set-file", files);
+    }
+
+    /**
+     * Unpacks the chart and the manual's page of an earlier release, and returns the chart's path.
+     */
+    static String chartOf(String commit, Path directory) throws IOException, InterruptedException {
+        Path checkout = Files.createDirectories(directory.resolve(commit));
+        Process git =
+                new ProcessBuilder(
+                                "bash",
+                                "-o",
+                                "pipefail",
+                                "-c",
+                                "git -C .. archive $0 chart docs/start/kubernetes.md | tar -x -C \"$1\"",
+                                commit,
+                                checkout.toString())
+                        .redirectErrorStream(true)
+                        .start();
+        String output = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(git.waitFor()).as(output).isZero();
+        return checkout.resolve("chart").toString();
+    }
+
+    /** What a command renders, in the form of {@link #render}. */
+    static JsonNode objects(String... arguments) throws IOException, InterruptedException {
+        Result result = run(arguments);
         assertThat(result.code()).as(result.output()).isZero();
         LoaderOptions strict = new LoaderOptions();
         strict.setAllowDuplicateKeys(false);

@@ -79,6 +79,7 @@ public final class JobPod {
         options = container.requiredAt("/args/1").asText();
         script = moved(expanded(container.requiredAt("/args/2")));
         variables(container).forEach((name, value) -> environment.put(name, moved(value)));
+        define(release.kumkictl.function());
         environment.put("PATH", "/usr/bin:/bin");
         environment.put("HOME", root.toString());
         environment.put("JOB_TIMEOUT", String.valueOf(limit().dividedBy(6).toSeconds()));

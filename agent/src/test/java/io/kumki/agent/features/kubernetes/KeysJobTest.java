@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Job "keys": {@code gitops.sh}, {@code certificates.sh} and {@code keys.sh}. */
+/** The Job "keys": {@code gitops.sh} and {@code keys.sh}. */
 @Tag("extra")
 class KeysJobTest {
 
@@ -31,6 +31,8 @@ class KeysJobTest {
     private static final String SLICES =
             "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/";
     private static final String NEW_NAMES = "tls.extraNames={db.example.test,192.0.2.7}";
+    private static final String OLDER_IMAGE =
+            "kumkictl() { echo 'renew or replace-ca'; return 2; }";
 
     @TempDir Path home;
     private Release release;
@@ -128,10 +130,32 @@ class KeysJobTest {
         verify("etcd-ca", "etcd", "-purpose sslclient");
         assertThatThrownBy(() -> verify("etcd-ca", "server", "-purpose any"))
                 .hasMessageContaining("unable to get local issuer");
+        assertThatThrownBy(() -> verify("ca", "server", "-purpose sslclient"))
+                .hasMessageContaining("certificate purpose");
         for (String pair : List.of("ca", "server", "etcd")) {
             assertThat(new Openssl(home).run("pkey -pubout -in " + pair + ".key"))
                     .isEqualTo(new Openssl(home).run("x509 -noout -pubkey -in " + pair + ".crt"));
         }
+    }
+
+    @Test
+    void theKeysThatOpensslMadeStayAndTheirCaStillSigns() throws Exception {
+        String names = "tls.extraNames={db.example.test,192.0.2.7,2001:db8::7},tls.renewal=";
+        release.apply(Helm.chartOf("d3249631", home), names + 1).job("keys").exits(0);
+        Map<String, String> before = release.secret(KEYS);
+
+        release.apply(names + 1).job("keys").define(OLDER_IMAGE).exits(0);
+        assertThat(release.secret(KEYS)).isEqualTo(before);
+        assertThat(release.apply(names + 2).job("keys").define(OLDER_IMAGE).exits(JobPod.REFUSED))
+                .contains("the image is too old", "image.tag");
+        assertThat(release.secret(KEYS)).isEqualTo(before);
+
+        release.job("keys").exits(0);
+        assertThat(release.secret(KEYS))
+                .containsEntry("ca.crt", before.get("ca.crt"))
+                .doesNotContainEntry("server.crt", before.get("server.crt"));
+        release.write(KEYS, home);
+        verify("ca", "server", "-purpose sslserver -verify_ip 2001:db8::7");
     }
 
     @Test

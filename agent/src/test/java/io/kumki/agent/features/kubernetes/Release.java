@@ -32,6 +32,7 @@ public final class Release implements AutoCloseable {
     private static final Map<String, JsonNode> RENDERED = new ConcurrentHashMap<>();
 
     final Vertx vertx = Vertx.vertx();
+    final InProcessKumkictl kumkictl = new InProcessKumkictl(vertx);
     final FakeApiServer api;
     private final Path home;
     private volatile JsonNode objects = MissingNode.getInstance();
@@ -44,9 +45,13 @@ public final class Release implements AutoCloseable {
 
     /** As {@code helm template --set VALUES | kubectl apply} does, but no Job starts. */
     public Release apply(String values) throws IOException, InterruptedException {
-        JsonNode known = RENDERED.get(values);
-        objects = known == null ? Helm.render(values) : known;
-        RENDERED.put(values, objects);
+        return apply(Helm.CHART, values);
+    }
+
+    Release apply(String chart, String values) throws IOException, InterruptedException {
+        JsonNode known = RENDERED.get(chart + values);
+        objects = known == null ? Helm.objects("template", "shop", chart, "--set", values) : known;
+        RENDERED.put(chart + values, objects);
         Map.of("Secret", SECRETS, "Service", SERVICES, "Job", JOBS)
                 .forEach((kind, path) -> {
                     for (JsonNode object : objects.required(kind)) {
