@@ -1,5 +1,5 @@
 # Citus: a coordinator group behind HAProxy, and two worker groups of two nodes each. In this directory:
-#   ./prepare --citus
+#   ./prepare --edition 0.6 --citus
 #   docker compose -f citus.yml up -d
 #   docker compose -f citus.yml exec -T coordinator1 kumkictl wait --members 6
 #   docker compose -f citus.yml exec -T coordinator1 kumkictl citus status
@@ -95,6 +95,10 @@ services:
       retries: 3
       start_period: 60s
     depends_on: [coordinator1, coordinator2]
+
+  # Stops "up" if compose hasn't read .env. The path leads to unset/check.yml without KUMKI_DEFAULTS, and otherwise to check.yml.
+  check:
+    extends: {file: "${KUMKI_DEFAULTS:-unset/defaults}/../check.yml", service: check}
 
 networks:
   etcd: {internal: true}

@@ -1,5 +1,5 @@
 # Replaces defaults.yml for a cluster that began with Kumki 0.5 or earlier, so that it stays as it is. It has asynchronous replication,
-# no poolers, no backups, and no password for etcd or the REST API. CHANGELOG.md says how to adopt the new defaults.
+# no poolers, no backups, and no password for etcd or the REST API. docs/reference/editions.md says how to adopt those.
 services:
   etcd:
     # After "git pull" with a strict umask, the scripts are unreadable until compose/prepare has run.

@@ -1,4 +1,4 @@
-# What the services of a new cluster get. compose/prepare names this file in compose/.env, and ha.yml, single.yml and citus.yml extend it.
+# What the services get in edition 0.6. compose/prepare names this file in compose/.env, and ha.yml, single.yml and citus.yml extend it.
 services:
   any:
     logging:

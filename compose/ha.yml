@@ -1,5 +1,5 @@
 # Three etcd servers, three nodes with their poolers, and HAProxy. Run compose/prepare first; compose/README.md walks through it.
-# The services extend defaults.yml, or defaults-0.5.yml in an older cluster.
+# The services extend defaults.yml, or defaults-0.5.yml in a cluster of edition 0.5.
 x-defaults: &defaults ${KUMKI_DEFAULTS:-defaults-0.5.yml}
 
 x-etcd: &etcd
@@ -143,6 +143,10 @@ services:
       - ../docs/monitoring/alerts.yml:/etc/prometheus/alerts.yml:ro
       - prometheus:/var/lib/prometheus
     ports: ["127.0.0.1:${KUMKI_PROMETHEUS_PORT:-9090}:9090"]
+
+  # Stops "up" if compose hasn't read .env. The path leads to unset/check.yml without KUMKI_DEFAULTS, and otherwise to check.yml.
+  check:
+    extends: {file: "${KUMKI_DEFAULTS:-unset/defaults}/../check.yml", service: check}
 
 networks:
   etcd: {internal: true}

@@ -12,6 +12,12 @@ import java.util.Map;
 /** A copy of the checkout's {@code compose/}, with a project name of its own and random ports. */
 final class ComposeProject implements AutoCloseable {
     static final String PASSWORD = "s3cret-of-the-superuser";
+    static final String RELEASE_0_5 = "8135d98e";
+    static final String RELEASE_0_6 = "d3249631";
+
+    /** Compose 1.29 where this machine has it. */
+    static final String OLD_COMPOSE = "$(command -v docker-compose || echo docker compose)";
+
     static final Path TOP = Path.of("..").toAbsolutePath().normalize();
 
     private static final Duration LIMIT = Duration.ofMinutes(6);
@@ -50,7 +56,15 @@ final class ComposeProject implements AutoCloseable {
 
     void pull() {
         type(
-                "tar -C \"$TOP\" --exclude secrets --exclude .env -c compose chart docs/monitoring | tar -x -C ..");
+                "tar -C \"$TOP\" --exclude secrets --exclude .env --exclude .cluster -c compose chart docs/monitoring | tar -x -C ..");
+    }
+
+    /** Unpacks the files of an earlier release. */
+    void checkOut(String release) {
+        type(
+                "git -C \"$TOP\" archive "
+                        + release
+                        + " compose chart docs/monitoring | tar -x -C ..");
     }
 
     String prepare() {
@@ -99,6 +113,11 @@ final class ComposeProject implements AutoCloseable {
     int port(String service, int port) {
         String shown = Docker.docker("port", container(service), port + "/tcp");
         return Integer.parseInt(shown.lines().findFirst().orElseThrow().replaceAll(".*:", ""));
+    }
+
+    /** The IDs of the running containers. */
+    List<String> running() {
+        return lines(Docker.docker("ps", "-q", "--filter", LABEL + name));
     }
 
     /** What of it the engine still has. */

@@ -47,6 +47,7 @@ class HaClusterIT {
             assertThat(follow("Check the backups"))
                     .contains("no armed watchdog", "0 critical, 0 warnings, 1 note");
             strangersChangeNothing();
+            missingFilesChangeNothing();
             follow("Bring back a dropped table");
             type("psql -c 'CREATE TABLE rows (id bigint PRIMARY KEY)'");
 
@@ -91,6 +92,25 @@ class HaClusterIT {
                                             + port))
                     .containsPattern("certificate required|bad certificate");
         }
+    }
+
+    /** With {@code --env-file}, and after {@code git clean}. */
+    private void missingFilesChangeNothing() {
+        List<String> containers = cluster.running();
+        String secrets =
+                "cksum secrets/{{app,rest,superuser,replication}_password,*.crt,*.key,project}";
+        String before = type(secrets);
+
+        for (String command : List.of("docker compose %s up -d", "./replace-image %s")) {
+            assertThat(cluster.refused(command.replace("%s", "--env-file /dev/null -f ha.yml")))
+                    .contains("KUMKI_DEFAULTS isn't set");
+        }
+        cluster.type(
+                "rm -r .env .cluster secrets; env -u COMPOSE_PROJECT_NAME ./prepare --no-build");
+        type("docker compose up -d");
+
+        assertThat(type(secrets)).isEqualTo(before);
+        assertThat(cluster.running()).isEqualTo(containers);
     }
 
     /** The cut lasts until the old server is no longer a primary. */

@@ -6,21 +6,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A cluster from the last release's compose files and image stays as it is, until it adopts the new
- * defaults.
+ * A cluster from the files and the image of 0.5.0 stays as it is, until it adopts the new defaults.
  */
 @Tag("cluster")
 class OlderClusterIT {
-    private static final String RELEASE = System.getenv("KUMKI_TEST_RELEASE");
-
-    /** Compose 1.29 where this machine has it. */
     private static final String UP =
-            "cd ..; $(command -v docker-compose || echo docker compose) -f compose/ha.yml up -d";
+            "cd ..; " + ComposeProject.OLD_COMPOSE + " -f compose/ha.yml up -d";
 
     private final ComposeProject cluster;
     private final ProxyWriter writer = new ProxyWriter();
@@ -37,11 +34,9 @@ class OlderClusterIT {
     @Test
     void itKeepsItsDataPortsModeAndApi() throws IOException {
         try (cluster) {
-            cluster.type(
-                    "git -C \"$TOP\" archive "
-                            + RELEASE
-                            + " compose | tar -x -C ..; echo s3cret >secrets/replication_password");
-            cluster.environment.put("KUMKI_IMAGE", "kumki-release:" + RELEASE);
+            cluster.checkOut(ComposeProject.RELEASE_0_5);
+            cluster.type("echo s3cret >secrets/replication_password");
+            cluster.environment.put("KUMKI_IMAGE", "kumki-release:" + ComposeProject.RELEASE_0_5);
             up();
             sql("CREATE TABLE rows (id bigint PRIMARY KEY); INSERT INTO rows VALUES (0)");
             String before = appearance();
@@ -50,9 +45,12 @@ class OlderClusterIT {
             up();
             assertThat(appearance()).as("with the new files").isEqualTo(before);
 
+            List<String> containers = cluster.running();
+            assertThat(cluster.prepare()).contains("has the edition 0.5");
+            cluster.type(UP);
+            assertThat(cluster.running()).as("with the record").isEqualTo(containers);
+
             cluster.environment.put("KUMKI_IMAGE", Docker.IMAGE);
-            assertThat(cluster.prepare()).contains("keeps its settings");
-            cluster.type("test ! -e .env");
             up();
             assertThat(appearance()).as("with the new image").isEqualTo(before);
 
