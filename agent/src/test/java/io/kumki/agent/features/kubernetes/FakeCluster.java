@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -86,7 +87,7 @@ final class FakeCluster implements AutoCloseable {
     }
 
     private void answer(HttpServerRequest request) {
-        Optional<JsonObject> body = bodyOf(request.path());
+        Optional<JsonObject> body = bodyOf(Objects.requireNonNull(request.path()));
         request.response()
                 .setStatusCode(body.isPresent() ? 200 : 404)
                 .putHeader("Content-Type", "application/json")
