@@ -101,13 +101,13 @@ public final class JoinCheck {
             return Future.succeededFuture(Optional.empty());
         }
         PostgresConfig postgres = parts.configuration().postgres();
-        return vertx.executeBlocking(() -> StartChecks.systemIdentifier(postgres))
+        return vertx.executeBlocking(() -> StartChecks.systemIdentifier(postgres).orElse(null))
                 .map(identifier ->
                         data.refusal(
                                 view,
                                 parts.configuration().initialSettings(),
                                 postgres,
-                                identifier));
+                                Optional.ofNullable(identifier)));
     }
 
     private Future<Optional<String>> wrongGroup(ClusterView view) {

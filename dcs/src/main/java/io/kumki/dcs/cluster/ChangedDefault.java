@@ -54,7 +54,19 @@ public enum ChangedDefault {
             V0_6,
             Maker.IMAGE,
             "A REST API without other protection takes changes only from members",
-            "From every client");
+            "From every client"),
+    PROTECTED_COMPOSE(
+            V0_6,
+            Maker.COMPOSE,
+            "TLS, a REST password, fast failover, poolers and backups, in the project `kumki-NUMBER`",
+            "None of these, in the project `compose`"),
+    VERSION_AS_TAG(V0_6, Maker.CHART, "The images' tag is the chart's version", "`latest`"),
+    GROWING_VOLUMES(
+            V0_6,
+            Maker.CHART,
+            "A new member's volume grows to the size of the others",
+            "It keeps the size of the installation"),
+    ASSIGNED_USER_IDS(V0_6, Maker.CHART, "OpenShift assigns the user IDs", "They are 999");
 
     /** What gives a new cluster this default. */
     public enum Maker {

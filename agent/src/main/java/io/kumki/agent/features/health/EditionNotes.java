@@ -95,6 +95,10 @@ record EditionNotes(
             // these are no safer than what they replace
             case SHARED_ACCESS_RULES, QUOTES_IN_STORAGE_FILE, STRINGS_WITH_LIMITS ->
                     Optional.empty();
+            // other checks report asynchronous commits, missing backups and open ports
+            case PROTECTED_COMPOSE -> Optional.empty();
+            // a member can't see these, and Helm's notes name them
+            case VERSION_AS_TAG, GROWING_VOLUMES, ASSIGNED_USER_IDS -> Optional.empty();
             case TUNING ->
                     when(
                             !postgres.parameters().containsKey("max_slot_wal_keep_size"),

@@ -149,6 +149,7 @@ class ChartEditionTest {
                         "kumki:latest",
                         "kumki-tools:latest",
                         "image.tag and etcd.image.tag",
+                        "set growNewVolumes=true",
                         "keeps the edition 0.5");
     }
 
