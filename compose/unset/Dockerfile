@@ -1,6 +1,7 @@
-# The build of check.yml. It fails if this directory's cluster doesn't have the edition 0.5.
+# The build of check.yml. It fails if this directory's cluster doesn't have the edition 0.5, or belongs to another project.
 ARG BASE
 FROM ${BASE} AS check
+ARG PROJECT
 COPY . /compose
 RUN bash /compose/unset/check
 

@@ -5,6 +5,6 @@ services:
     build:
       context: ..
       dockerfile: unset/Dockerfile
-      args: {BASE: "${KUMKI_TOOLS_IMAGE:-kumki-tools}"}
+      args: {BASE: "${KUMKI_TOOLS_IMAGE:-kumki-tools}", PROJECT: "${COMPOSE_PROJECT_NAME:-compose}"}
     pull_policy: build
     scale: 0

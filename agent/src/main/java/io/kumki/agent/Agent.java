@@ -114,6 +114,7 @@ public final class Agent {
                     .onComplete(_ -> fail(NO_CONFIGURATION));
             return;
         }
+        parts.claimData();
         RestServer.start(
                         vertx,
                         parts.node().rest(),
@@ -219,6 +220,10 @@ public final class Agent {
                 return;
             }
             parts.reconfigure(fresh, freshTls);
+            if (parts.hasForeignData()) {
+                manager.reloaded();
+                return;
+            }
             RestServer open = rest;
             if (open != null) {
                 open.reconfigure(restConfig)

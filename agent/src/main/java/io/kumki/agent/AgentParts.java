@@ -73,7 +73,7 @@ final class AgentParts {
     private ClientSSLOptions peerTls;
 
     private final Vertx vertx;
-    private final ClusterClaim.Owner owner;
+    private ClusterClaim.Owner owner;
 
     /**
      * @throws RefusedConfigException if the configuration or the machine can't be used
@@ -257,7 +257,23 @@ final class AgentParts {
         }
     }
 
+    /**
+     * Whether the data is another cluster's. Its files then stay as they are, because they prove
+     * that.
+     */
+    boolean hasForeignData() {
+        return owner instanceof ClusterClaim.Owner.OtherCluster;
+    }
+
+    /** Call it when {@link JoinCheck} has passed. */
+    void claimData() {
+        owner = new ClusterClaim.Owner.ThisCluster();
+    }
+
     private void applyPostgres(PostgresConfig postgres) {
+        if (hasForeignData()) {
+            return;
+        }
         server.applyConfiguration(postgres)
                 .onSuccess(_ -> loop.wake())
                 .onFailure(failure ->

@@ -110,6 +110,28 @@ class PrepareIT {
     }
 
     @Test
+    void olderPasswordsOrAnotherProjectSelectNoWeakerCluster() {
+        checkout.pull();
+        checkout.type("mkdir secrets; echo secret >secrets/replication_password");
+        assertThat(checkout.refused("./prepare --no-build --edition 0.6"))
+                .contains("may belong to a cluster of edition 0.5");
+
+        checkout.type("echo COMPOSE_PROJECT_NAME=" + checkout.name + " >.env; " + PREPARE);
+
+        String check = "docker compose --env-file /dev/null -f ha.yml build check";
+        assertThat(checkout.refused("env -u COMPOSE_PROJECT_NAME " + check))
+                .contains("compose/.env wasn't read");
+        checkout.type(
+                "COMPOSE_PROJECT_NAME="
+                        + checkout.name
+                        + " "
+                        + check
+                        + "; docker rmi "
+                        + checkout.name
+                        + "-check");
+    }
+
+    @Test
     void aCopyIsRefusedAndAFreshCloneFindsItsVolumes() {
         checkout.pull();
         checkout.type(PREPARE + "; mkdir ../copy; cp -r ../{compose,chart,docs} ../copy");

@@ -1,12 +1,15 @@
 package io.kumki.agent.start;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.config.source.DynamicConfigCache;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.LenientValues;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /**
  * Data that last ran under another scope or namespace. It may start only where it becomes no second
@@ -20,49 +23,70 @@ public record ForeignData(Difference difference, Map<String, String> recorded, P
     /** The setting {@code key}, with its value now and its value in the data. */
     record Difference(String key, String variable, String configured, String recorded) {}
 
+    /**
+     * What applies while etcd has no configuration.
+     *
+     * @param initial from the copy in the data directory, or else from {@code bootstrap.dcs}
+     */
+    record Settings(ClusterSettings initial, ClusterSettings ofBootstrap) {}
+
     private static final String MODE = "archive_mode";
     private static final String COMMAND = "archive_command";
+    private static final Pattern STANZA = Pattern.compile("--stanza[= ][^\\s']+");
 
     /**
      * Why this data must not start in the cluster that etcd shows.
      *
-     * @param settings those that apply to a cluster without a configuration in etcd
-     * @param identifier the data's system identifier
+     * @param ofStandby the system identifier of a standby's data. It is empty for a primary's,
+     *     because a rewind in the other cluster could remove commits that only this data has
      */
     Optional<String> refusal(
             ClusterView cluster,
-            ClusterSettings settings,
+            Settings settings,
             PostgresConfig postgres,
-            Optional<String> identifier) {
+            Optional<String> ofStandby) {
+        boolean configured = cluster.config().isPresent();
+        if ((configured ? cluster.settings() : settings.initial()).standbyCluster().isPresent()) {
+            // only in this mode does a standby archive
+            return sharedArchive(postgres)
+                    .filter(_ -> "always".equalsIgnoreCase(postgres.parameters().get(MODE)));
+        }
+        if (!configured && settings.ofBootstrap().standbyCluster().isPresent()) {
+            return Optional.of(
+                    "this data has the dynamic configuration of the cluster %s, which overrides standby_cluster in bootstrap.dcs, so it could become a second primary. To begin a standby cluster, delete %s"
+                            .formatted(
+                                    scope(),
+                                    postgres.files().dataDir().resolve(DynamicConfigCache.FILE)));
+        }
         boolean joinsRunningCluster =
-                identifier.isPresent()
-                        && identifier.equals(cluster.systemIdentifier())
+                ofStandby.isPresent()
+                        && ofStandby.equals(cluster.systemIdentifier())
                         && cluster.leader()
                                 .filter(leader -> !leader.value().equals(postgres.memberName()))
                                 .isPresent();
-        if (joinsRunningCluster) {
-            return Optional.empty();
-        }
-        ClusterSettings inForce = cluster.config().isPresent() ? cluster.settings() : settings;
-        if (inForce.standbyCluster().isEmpty()) {
-            return Optional.of(secondPrimary());
-        }
-        // only in this mode does a standby archive
-        return sharedArchive(postgres)
-                .filter(_ -> "always".equalsIgnoreCase(postgres.parameters().get(MODE)));
+        return joinsRunningCluster ? sharedArchive(postgres) : Optional.of(secondPrimary());
     }
 
-    /** Present if the server would archive with the other cluster's command. */
+    /** Present if the server would archive where the other cluster does. */
     Optional<String> sharedArchive(PostgresConfig postgres) {
         String command = postgres.parameters().getOrDefault(COMMAND, "");
         boolean archives =
                 LenientValues.bool(postgres.parameters().getOrDefault(MODE, "off")).orElse(true)
                         && command.contains("%p");
-        return archives && command.equals(recorded.get(COMMAND))
+        return archives && archive(command).equals(archive(recorded.getOrDefault(COMMAND, "")))
                 ? Optional.of(
-                        "this data comes from the cluster %s, and has the same archive_command, so it could damage that cluster's backups. Give backup.stanza or archive_command another value, or set archive_mode to off"
+                        "this data comes from the cluster %s, and has the same stanza or archive_command, so it could damage that cluster's backups. Give backup.stanza or archive_command another value, or set archive_mode to off"
                                 .formatted(scope()))
                 : Optional.empty();
+    }
+
+    /** pgBackRest's command also has local paths, so only its stanza counts. */
+    private static String archive(String command) {
+        return STANZA.matcher(command)
+                .results()
+                .map(MatchResult::group)
+                .findFirst()
+                .orElse(command);
     }
 
     private String scope() {

@@ -5,9 +5,11 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.features.citus.GroupCheck;
 import io.kumki.agent.peers.NameCheck;
 import io.kumki.agent.postgres.PostgresServer;
+import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.OperatorStore;
+import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -101,13 +103,16 @@ public final class JoinCheck {
             return Future.succeededFuture(Optional.empty());
         }
         PostgresConfig postgres = parts.configuration().postgres();
-        return vertx.executeBlocking(() -> StartChecks.systemIdentifier(postgres).orElse(null))
+        ForeignData.Settings settings =
+                new ForeignData.Settings(
+                        parts.configuration().initialSettings(),
+                        ClusterSettings.of(parts.node().get().bootstrap().dcs()));
+        return vertx.executeBlocking(() ->
+                        DataDirectories.standbySignal(postgres.files().dataDir())
+                                ? StartChecks.systemIdentifier(postgres).orElse(null)
+                                : null)
                 .map(identifier ->
-                        data.refusal(
-                                view,
-                                parts.configuration().initialSettings(),
-                                postgres,
-                                Optional.ofNullable(identifier)));
+                        data.refusal(view, settings, postgres, Optional.ofNullable(identifier)));
     }
 
     private Future<Optional<String>> wrongGroup(ClusterView view) {

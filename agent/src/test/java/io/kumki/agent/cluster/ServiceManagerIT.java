@@ -104,11 +104,24 @@ class ServiceManagerIT {
             assertThat(node.logText()).contains("SIGTERM: handing over");
 
             // under another scope, the former leader would become a second primary
-            node.writeConfig(new YamlFile(cluster.yaml(node)).set("scope", "shop").text());
+            String renamed = new YamlFile(cluster.yaml(node)).set("scope", "shop").text();
+            node.writeConfig(new YamlFile(renamed).set("etcd3", "{hosts: '127.0.0.1:1'}").text());
             node.start();
+            Await.until(
+                    "the wait for etcd",
+                    LIMIT,
+                    () -> node.logText().contains("no data is touched"),
+                    node::logTail);
+            // a reload must not write the new scope into the data
+            node.writeConfig(renamed);
+            node.set("postgresql.parameters.work_mem", "5MB");
+            TestNode.signal("HUP", node.agentPid());
             Await.until("the refusal", LIMIT, () -> !node.agentLives(), node::logTail);
             assertThat(node.exitCode()).isEqualTo(1);
             assertThat(node.logText()).contains("Set scope or KUMKI_SCOPE back to it");
+            assertThat(node.data().resolve("postgresql.conf"))
+                    .content()
+                    .contains("cluster_name = 'it'");
         }
     }
 

@@ -8,6 +8,7 @@ import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.agent.config.source.LocalConfigLoader;
 import io.kumki.agent.start.ClusterClaim.Owner;
+import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
@@ -94,6 +95,15 @@ class ClusterClaimTest {
 
         assertThat(refusal(node, ClusterView.EMPTY)).isEmpty();
         assertThat(refusal(node, cluster(IDENTIFIER, new Leadership.Vacant()))).isPresent();
+        assertThat(
+                        refusal(
+                                        node,
+                                        ClusterView.EMPTY,
+                                        ClusterSettings.DEFAULT,
+                                        Optional.of(IDENTIFIER))
+                                .orElseThrow())
+                .contains("patroni.dynamic.json")
+                .doesNotContain("copy_of");
     }
 
     @ParameterizedTest
@@ -119,6 +129,26 @@ class ClusterClaimTest {
         assertThat(refusal(node, cluster(IDENTIFIER, heldBy("n2")))).isEmpty();
         assertThat(refusal(node, cluster(IDENTIFIER, heldBy("n1")))).isPresent();
         assertThat(refusal(node, cluster("7000000000000000002", heldBy("n2")))).isPresent();
+        assertThat(
+                        refusal(
+                                node,
+                                cluster(IDENTIFIER, heldBy("n2")),
+                                ClusterSettings.DEFAULT,
+                                Optional.empty()))
+                .as("a primary's data")
+                .isPresent();
+    }
+
+    @Test
+    void itJoinsNoClusterWithItsSourcesStanzaAtAnyPath() throws Exception {
+        write(
+                "postgresql.conf",
+                OF_PATRONI
+                        + "archive_command = 'pgbackrest --stanza=shop --pg1-path=/other archive-push %p'\n");
+        NodeConfig node = node("spare", "service", "backup: {enabled: true, stanza: shop}");
+
+        assertThat(refusal(node, cluster(IDENTIFIER, heldBy("n2"))).orElseThrow())
+                .contains("same stanza");
     }
 
     @Test
@@ -167,14 +197,23 @@ class ClusterClaimTest {
     }
 
     private static Optional<String> refusal(NodeConfig node, ClusterView cluster) throws Exception {
+        return refusal(node, cluster, effective(node).settings(), Optional.of(IDENTIFIER));
+    }
+
+    private static Optional<String> refusal(
+            NodeConfig node,
+            ClusterView cluster,
+            ClusterSettings initial,
+            Optional<String> ofStandby)
+            throws Exception {
         return Owner.OtherCluster.class
                 .cast(owner(node))
                 .data()
                 .refusal(
                         cluster,
-                        effective(node).settings(),
+                        new ForeignData.Settings(initial, effective(node).settings()),
                         effective(node).postgres(),
-                        Optional.of(IDENTIFIER));
+                        ofStandby);
     }
 
     private void archivedWith(NodeConfig source) throws Exception {

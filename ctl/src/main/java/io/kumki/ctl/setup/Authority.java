@@ -77,12 +77,11 @@ record Authority(TlsIdentity identity) {
 
     /** A new key, and a certificate for both a server and a client. */
     TlsIdentity issue(String name, List<String> hosts, Instant now) {
-        return issue(name, hosts, now, CERTIFICATE_LIFE, CertificateUse.SERVER_AND_CLIENT);
+        return issue(name, hosts, now, CERTIFICATE_LIFE, KeyPurpose.SERVER_AND_CLIENT);
     }
 
     /** A new key, and a certificate that ends no later than this CA. */
-    TlsIdentity issue(
-            String name, List<String> hosts, Instant now, Duration life, CertificateUse use) {
+    TlsIdentity issue(String name, List<String> hosts, Instant now, Duration life, KeyPurpose use) {
         X509Certificate own = identity.chain().getFirst();
         Instant end = Collections.min(List.of(now.plus(life), validUntil()));
         try {
@@ -120,7 +119,7 @@ record Authority(TlsIdentity identity) {
         }
     }
 
-    private static KeyPurposeId[] purposes(CertificateUse use) {
+    private static KeyPurposeId[] purposes(KeyPurpose use) {
         return switch (use) {
             case SERVER -> new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth};
             case SERVER_AND_CLIENT ->

@@ -30,7 +30,7 @@ public record AuthorityFiles(Path directory, String cluster, String authority) {
     /**
      * Writes a new key and its certificate. It first creates the CA, if that has no certificate.
      */
-    public void issue(String name, List<String> hosts, Instant now, int years, CertificateUse use)
+    public void issue(String name, List<String> hosts, Instant now, int years, KeyPurpose use)
             throws IOException {
         if (Files.notExists(certificate(authority))) {
             write(

@@ -144,6 +144,13 @@ public record ClusterDirectory(Path path) {
         }
     }
 
+    /** Whether the next change must guess the edition without the clients' files. */
+    public boolean lacksSignsOfEdition() {
+        Path file = path.resolve(DescriptionFile.NAME);
+        return !new EarlierDirectory(path).hasClientsFiles()
+                && !DescriptionFile.recordsEdition(Disk.read(file), file.toString());
+    }
+
     public Path bundleFile(Machine machine) {
         return path.resolve(machine.name() + ".kumki");
     }

@@ -28,7 +28,10 @@ record EarlierDirectory(Path path) {
         Map<Choice, String> found = timeLimits();
         Edition edition = described.edition();
         // 0.6.0 has rewritten the cluster.yml of 0.5.0, but kept its connection strings
-        if (edition == Edition.V0_6 && found.containsValue(TimeLimits.SHORT.libpq())) {
+        if (edition == Edition.V0_6
+                && Stream.of(Choice.POOLER_URL, Choice.DIRECT_URL)
+                        .map(found::get)
+                        .allMatch(TimeLimits.SHORT.libpq()::equals)) {
             edition = Edition.V0_5;
         }
         if (described.clients().haproxy().isEmpty()) {
@@ -40,6 +43,12 @@ record EarlierDirectory(Path path) {
             found.put(Choice.storage_values, "quoted");
         }
         return new Defaults(edition).keeping(found);
+    }
+
+    /** Whether the files are there that show what applications use. */
+    boolean hasClientsFiles() {
+        return Stream.of("clients/haproxy.cfg", "clients/connections.env")
+                .allMatch(file -> Files.exists(path.resolve(file)));
     }
 
     private Map<Choice, String> timeLimits() {

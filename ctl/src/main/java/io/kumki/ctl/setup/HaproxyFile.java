@@ -109,7 +109,7 @@ public final class HaproxyFile {
         String pooler = address(cluster, Defaults.Choice.pooler_address);
         return Optional.of(
                 "HAProxy's ports 5000 and 5001 listen on all addresses, and its port 5002 on %s. To choose one address for all three, set haproxy_address in cluster.yml."
-                        .formatted(pooler.isEmpty() ? "all too" : pooler));
+                        .formatted(pooler.isEmpty() ? "all addresses" : pooler));
     }
 
     private static String servers(

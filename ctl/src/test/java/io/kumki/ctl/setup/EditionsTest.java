@@ -2,6 +2,7 @@ package io.kumki.ctl.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.ctl.CommandLineUnderTest.Result;
 import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -151,7 +152,8 @@ class EditionsTest {
         place.describeAsBefore("edition: 2");
         Workplace.edit(description, "the next keys", "the next four");
 
-        renewWithoutClientsFiles();
+        assertThat(renewWithoutClientsFiles()).contains("the edition 0.5 is a guess");
+        assertThat(renewWithoutClientsFiles()).isEmpty();
 
         assertThat(binds()).containsExactly(":5000", ":5001", "127.0.0.1:5002");
     }
@@ -215,10 +217,13 @@ class EditionsTest {
         place.refuses("must be one of 0.4, 0.5, 0.6", () -> place.run(INIT + " --edition 0.6.0"));
     }
 
-    private void renewWithoutClientsFiles() throws IOException {
+    /** Returns the warnings. */
+    private String renewWithoutClientsFiles() throws IOException {
         Files.delete(haproxy);
         Files.delete(connections);
-        place.succeed(RENEW);
+        Result result = place.run(RENEW);
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result.err();
     }
 
     private List<String> binds() throws IOException {

@@ -95,7 +95,8 @@ record EditionNotes(
             // these are no safer than what they replace
             case SHARED_ACCESS_RULES, QUOTES_IN_STORAGE_FILE, STRINGS_WITH_LIMITS ->
                     Optional.empty();
-            // other checks report asynchronous commits, missing backups and open ports
+            // a member can't tell compose from other containers, so the note on the REST API names
+            // it
             case PROTECTED_COMPOSE -> Optional.empty();
             // a member can't see these, and Helm's notes name them
             case VERSION_AS_TAG, GROWING_VOLUMES, ASSIGNED_USER_IDS -> Optional.empty();
@@ -147,7 +148,7 @@ record EditionNotes(
                                     && node.rest().isUnprotected()
                                     && node.citus().isEmpty(),
                             "the REST API takes changes from clients that aren't members",
-                            "Run kumkictl edit-config -s rest_members_only=true.");
+                            "Run kumkictl edit-config -s rest_members_only=true. In compose, prepare --new-defaults also adds TLS, passwords, fast failover and backups.");
         };
     }
 

@@ -3,8 +3,8 @@ package io.kumki.ctl.command.machines;
 import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.AuthorityFiles;
-import io.kumki.ctl.setup.CertificateUse;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.KeyPurpose;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -71,7 +71,7 @@ final class IssueCommand extends CtlCommand {
                             hosts,
                             session().clock().instant(),
                             years,
-                            serverOnly ? CertificateUse.SERVER : CertificateUse.SERVER_AND_CLIENT);
+                            serverOnly ? KeyPurpose.SERVER : KeyPurpose.SERVER_AND_CLIENT);
         } catch (IOException e) {
             throw new CtlException("can't write to " + directory + ": " + Disk.reason(e), e);
         }

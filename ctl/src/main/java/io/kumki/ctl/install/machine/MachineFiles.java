@@ -192,7 +192,7 @@ public record MachineFiles(
         Map<String, Object> shared = new TreeMap<>(Map.of("postgresql", server));
         shared.putAll(SiteSettings.of(bundle.cluster().layout(), bundle.machine().group()));
         shared.put(ClusterSetting.EDITION.key(), bundle.cluster().edition().toString());
-        if (has(ChangedDefault.STALL_LIMIT)) {
+        if (has(ChangedDefault.STALL_LIMIT) && !bundle.cluster().options().fastFailover()) {
             shared.put(ClusterSetting.DEFAULT_STALL_TIMEOUT.key(), STALL_SECONDS);
         }
         List<String> rules = new ArrayList<>();

@@ -1,7 +1,7 @@
 package io.kumki.ctl.setup;
 
 /** The sides of a TLS connection that may present a certificate. */
-public enum CertificateUse {
+public enum KeyPurpose {
     SERVER,
     SERVER_AND_CLIENT
 }
