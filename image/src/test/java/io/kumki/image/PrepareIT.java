@@ -112,7 +112,7 @@ class PrepareIT {
     @Test
     void olderPasswordsOrAnotherProjectSelectNoWeakerCluster() {
         checkout.pull();
-        checkout.type("mkdir secrets; echo secret >secrets/replication_password");
+        checkout.type("echo secret >secrets/replication_password");
         assertThat(checkout.refused("./prepare --no-build --edition 0.6"))
                 .contains("may belong to a cluster of edition 0.5");
 

@@ -104,8 +104,8 @@ class ServiceManagerIT {
             assertThat(node.logText()).contains("SIGTERM: handing over");
 
             // under another scope, the former leader would become a second primary
-            String renamed = new YamlFile(cluster.yaml(node)).set("scope", "shop").text();
-            node.writeConfig(new YamlFile(renamed).set("etcd3", "{hosts: '127.0.0.1:1'}").text());
+            node.writeConfig(new YamlFile(cluster.yaml(node)).set("scope", "shop").text());
+            cluster.etcd.kill(0);
             node.start();
             Await.until(
                     "the wait for etcd",
@@ -113,9 +113,15 @@ class ServiceManagerIT {
                     () -> node.logText().contains("no data is touched"),
                     node::logTail);
             // a reload must not write the new scope into the data
-            node.writeConfig(renamed);
             node.set("postgresql.parameters.work_mem", "5MB");
             TestNode.signal("HUP", node.agentPid());
+            // the agent isn't ready yet, so it reports only the reload's start
+            Await.until(
+                    "the fourth reload",
+                    LIMIT,
+                    () -> count(manager, "RELOADING=1.*") == 4,
+                    node::logTail);
+            cluster.etcd.restart(0);
             Await.until("the refusal", LIMIT, () -> !node.agentLives(), node::logTail);
             assertThat(node.exitCode()).isEqualTo(1);
             assertThat(node.logText()).contains("Set scope or KUMKI_SCOPE back to it");
@@ -129,8 +135,12 @@ class ServiceManagerIT {
         Await.until(
                 count + " reloads",
                 LIMIT,
-                () -> manager.received().stream().filter("READY=1"::equals).count() == count,
+                () -> count(manager, "READY=1") == count,
                 () -> manager.received().toString());
+    }
+
+    private static long count(NotifyReceiver manager, String pattern) {
+        return manager.received().stream().filter(line -> line.matches(pattern)).count();
     }
 
     private static void await(NotifyReceiver manager, String begin) {
