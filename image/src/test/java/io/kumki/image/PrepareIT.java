@@ -85,7 +85,7 @@ class PrepareIT {
         checkout.refused(OLD_COMPOSE + " -f ha.yml up -d >../log 2>&1");
         assertThat(checkout.type("cat ../log")).contains("KUMKI_DEFAULTS isn't set");
         // Docker's older builder keeps the container of a failed step.
-        checkout.type("sed -n 's/.*Running in //p' ../log | xargs -r docker rm");
+        checkout.type("sed -n 's/.*Running in //p' ../log | tail -n 1 | xargs -r docker rm");
         assertThat(checkout.running()).isEmpty();
         assertThat(checkout.refused("docker compose config")).contains("Run compose/prepare");
 
