@@ -166,16 +166,20 @@ class VerdictIT {
     @Order(5)
     void aGapInTheArchiveIsClosedByANewBackup() throws Exception {
         int backups = first.logText().split("the backup is complete", -1).length;
+        // A segment that ended by its age would be lost too, so the gap would begin earlier.
+        alter(first, "SET archive_timeout = 0");
+        TestRepository.archive(first, "CREATE TABLE public.before_gap ()");
         alter(first, "SET archive_command = '/bin/true'");
         watched.awaitFinding("backups", "doesn't archive with pgBackRest");
         String lost = TestRepository.archive(first, "CREATE TABLE public.gap ()");
+        alter(first, "RESET archive_timeout");
         alter(first, "RESET archive_command");
         Await.until(
                 "the usual command",
                 LIMIT,
                 () -> first.query("SHOW archive_command").contains("pgbackrest"),
                 first::logTail);
-        TestRepository.archive(first, "DROP TABLE public.gap");
+        TestRepository.archive(first, "DROP TABLE public.before_gap, public.gap");
         watched.awaitEvidence("it lacks the segment " + lost, "restore", "at_risk");
         // other settings make the leader read the repository now
         for (TestNode node : cluster.nodes) {
