@@ -230,17 +230,21 @@ class VerdictIT {
     void aPrimaryWithoutFreeConnections() throws Exception {
         first.execute("CREATE ROLE app LOGIN PASSWORD 'app'");
         List<Connection> sessions = new ArrayList<>();
-        // the agents' own short sessions leave free places behind
+        // Sessions of agents and poolers end at any time, so each look fills the server again.
         Await.until(
-                "a full server",
+                "doctor's finding",
                 LIMIT,
                 () -> {
                     fill(sessions);
-                    return watched.doctor().contains("all connections are in use");
+                    return watched.doctor().contains(" leader: n1: all connections are in use");
                 },
                 watched::doctor);
-        sessions.add(first.connect());
-        watched.awaitFinding("leader", "all connections are in use");
+        watched.await(
+                "the verdict's finding",
+                verdict -> {
+                    fill(sessions);
+                    return verdict.toString().contains("the primary refuses new clients");
+                });
         for (Connection session : sessions) {
             session.close();
         }
