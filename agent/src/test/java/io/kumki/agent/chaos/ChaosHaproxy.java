@@ -23,7 +23,7 @@ final class ChaosHaproxy implements AutoCloseable {
                 inOrder.stream()
                         .map(node -> new HaproxyFile.Target(node.name, node.address()))
                         .toList();
-        Path file = inOrder.getFirst().logVolume().path.resolveSibling("haproxy.cfg");
+        Path file = inOrder.getFirst().directory.resolve("haproxy.cfg");
         Files.writeString(
                 file,
                 HaproxyFile.plain(
@@ -38,7 +38,11 @@ final class ChaosHaproxy implements AutoCloseable {
     }
 
     Client libpq(int port) {
-        return Client.libpq("postgresql://app@" + address + ":" + port + "/postgres");
+        return Client.libpq(libpqUrl(port));
+    }
+
+    String libpqUrl(int port) {
+        return "postgresql://app@" + address + ":" + port + "/postgres";
     }
 
     String jdbcUrl(int port) {

@@ -95,6 +95,8 @@ public final class ChaosMain {
         try {
             if (options.table().isPresent()) {
                 new FaultTable(options).run();
+            } else if (options.busy().isPresent()) {
+                new BusyTable(options).run();
             } else if (options.strain().isPresent()) {
                 new Strain(options).run();
             } else {

@@ -31,9 +31,9 @@ final class ChaosNode {
 
     final String name;
     final Path data;
+    final Path directory;
     private final Hosts hosts;
     private final Options options;
-    private final Path directory;
     private final Path log;
     private final Optional<Volume> dataVolume;
     private final Optional<Volume> logVolume;
@@ -50,11 +50,11 @@ final class ChaosNode {
         this.directory = home.resolve(name);
         this.dataVolume =
                 Optional.of(directory.resolve("disk"))
-                        .filter(_ -> options.usesDefaults())
+                        .filter(_ -> options.hasVolumes())
                         .map(path -> new Volume(path, 1_500));
         this.logVolume =
                 Optional.of(directory.resolve("log"))
-                        .filter(_ -> options.usesDefaults())
+                        .filter(_ -> options.hasVolumes())
                         .map(path -> new Volume(path, 64));
         this.data = dataVolume.map(volume -> volume.path).orElse(directory).resolve("data");
         Path logs = home.resolve("logs");
@@ -70,7 +70,7 @@ final class ChaosNode {
         }
     }
 
-    private String yaml(Mode mode, Path serverLogs) {
+    private String yaml(Mode mode, Path serverLogs) throws IOException {
         return """
         scope: chaos
         name: %1$s
@@ -105,13 +105,11 @@ final class ChaosNode {
             replication: {username: replicator, password: %7$s}
             rewind: {username: rewinder, password: %7$s}
           pg_hba:
+            - local all postgres peer
             - host all all 10.77.0.0/24 scram-sha-256
             - host replication replicator 10.77.0.0/24 scram-sha-256
           parameters:
-            unix_socket_directories: ''
-            fsync: "off"
-            shared_buffers: 16MB
-            wal_keep_size: 64MB
+        %11$s
             logging_collector: "on"
             log_directory: %8$s
             log_filename: postgres.log
@@ -134,7 +132,11 @@ final class ChaosNode {
                                         ",",
                                         options.etcdHosts().stream()
                                                 .map(host -> Hosts.address(host) + ":2379")
-                                                .toList()))
+                                                .toList()),
+                                parameters().indent(4).stripTrailing())
+                + (options.busy().isPresent()
+                        ? BusyRepository.of(options).prepare(this, directory)
+                        : "")
                 + options.layout()
                         .site(name)
                         .map(site -> ChaosArchive.of(options).settings() + "site: " + site + "\n")
@@ -146,6 +148,24 @@ final class ChaosNode {
                                         + table.pgbouncer()
                                         + "}\n")
                         .orElse("");
+    }
+
+    /** A busy server has what {@code kumkictl install} gives a machine with 4 GB. */
+    private String parameters() {
+        return options.busy().isPresent()
+                ? """
+                unix_socket_directories: %s
+                shared_buffers: 1GB
+                wal_buffers: 30MB
+                max_wal_size: 2GB
+                """
+                        .formatted(directory)
+                : """
+                unix_socket_directories: ''
+                fsync: "off"
+                shared_buffers: 16MB
+                wal_keep_size: 64MB
+                """;
     }
 
     private String timing() {
@@ -170,7 +190,8 @@ final class ChaosNode {
     }
 
     boolean runsPatroni() {
-        return options.patroni().isPresent() && (options.table().isPresent() || name.equals("n3"));
+        return options.patroni().isPresent()
+                && (options.table().isPresent() || options.busy().isPresent() || name.equals("n3"));
     }
 
     private Path program() {
@@ -194,6 +215,10 @@ final class ChaosNode {
                         log,
                         List.of(
                                 "env",
+                                "PATH="
+                                        + BusyRepository.of(options).programs()
+                                        + ":"
+                                        + System.getenv("PATH"),
                                 "KUMKI_JAVA_OPTS=-Dkumki.runtime-directory="
                                         + directory.resolve("run"),
                                 program().toString(),

@@ -23,13 +23,17 @@ final class Client {
     private static final String READ_ONLY = "25006";
     private static final AtomicLong IDS = new AtomicLong();
 
-    record Commit(long id, long answeredNanos) {}
+    /**
+     * @param session counts this client's attempts to connect, from 1
+     */
+    record Commit(long id, long answeredNanos, long session) {}
 
     private interface Session {
         void run(Client client) throws SQLException, IOException;
     }
 
     private final Queue<Commit> commits = new ConcurrentLinkedQueue<>();
+    private final AtomicLong sessions = new AtomicLong();
     private volatile boolean running = true;
 
     private Client(Session session) {
@@ -38,6 +42,7 @@ final class Client {
                 .start(() -> {
                     while (running) {
                         try {
+                            sessions.incrementAndGet();
                             session.run(this);
                         } catch (SQLException | IOException _) {
                             ChaosCluster.pause(PAUSE); // the outage that is being measured
@@ -101,7 +106,7 @@ final class Client {
             throw e;
         }
         if (statement.getWarnings() == null) {
-            commits.add(new Commit(id, System.nanoTime()));
+            commits.add(new Commit(id, System.nanoTime(), sessions.get()));
         }
         return true;
     }
@@ -122,7 +127,7 @@ final class Client {
                 if (!"INSERT 0 1".equals(answer)) {
                     throw new IOException(answer);
                 }
-                commits.add(new Commit(id, System.nanoTime()));
+                commits.add(new Commit(id, System.nanoTime(), sessions.get()));
                 ChaosCluster.pause(PAUSE);
             }
         } finally {

@@ -30,6 +30,19 @@ final class LeaderKey {
                 .findFirst();
     }
 
+    /** Whether this etcd server shows that no standby could take over from the leader. */
+    boolean lacksSuccessor(ChaosEtcd member) {
+        return read(member, "sync")
+                .map(sync -> ChaosEtcd.parse(value(sync)).path("sync_standby"))
+                .filter(standbys -> standbys.asText("").isEmpty())
+                .isPresent();
+    }
+
+    private static String value(JsonNode key) {
+        return new String(
+                Base64.getDecoder().decode(key.path("value").asText()), StandardCharsets.UTF_8);
+    }
+
     /**
      * Frees the key as a standby with a wrong suspicion would, most often while {@code sync}
      * changes.
@@ -61,10 +74,7 @@ final class LeaderKey {
     }
 
     private static boolean free(ChaosEtcd member, JsonNode sync) {
-        String state =
-                new String(
-                        Base64.getDecoder().decode(sync.path("value").asText()),
-                        StandardCharsets.UTF_8);
+
         String request =
                 """
                 {"compare": [{"key": "%1$s", "target": "MOD", "mod_revision": %2$s},
@@ -76,7 +86,7 @@ final class LeaderKey {
                                 key("sync"),
                                 sync.path("mod_revision"),
                                 key("leader"),
-                                encoded(ChaosEtcd.parse(state).path("leader").asText()));
+                                encoded(ChaosEtcd.parse(value(sync)).path("leader").asText()));
         return member.call("kv/txn", request)
                 .filter(answer -> answer.path("succeeded").asBoolean())
                 .isPresent();

@@ -21,6 +21,7 @@ import java.util.Random;
  * @param incidentEvery every round with a multiple of this number is an incident; 0 for none
  * @param patroni the installation of Patroni that one member runs
  * @param table runs {@link FaultTable} instead
+ * @param busy runs {@link BusyTable} instead
  * @param strain runs {@link Strain} instead, with the cores overloaded for that long
  * @param harmless runs {@link HarmlessFaults} instead, with that many rounds
  */
@@ -34,6 +35,7 @@ record Options(
         int incidentEvery,
         Optional<Path> patroni,
         Optional<Table> table,
+        Optional<Busy> busy,
         Optional<Duration> strain,
         int harmless) {
 
@@ -43,6 +45,13 @@ record Options(
      */
     record Table(int samples, List<TableFault> faults, String pgbouncer) {}
 
+    /**
+     * @param samples of each fault
+     * @param walMegabytes written since the checkpoint when the fault comes
+     * @param restores whether the first trial also restores the moment before its failover
+     */
+    record Busy(int samples, List<BusyFault> faults, int walMegabytes, boolean restores) {}
+
     private static final List<String> KNOWN =
             List.of(
                     "--minutes",
@@ -51,6 +60,9 @@ record Options(
                     "--incident-every",
                     "--patroni",
                     "--table",
+                    "--busy",
+                    "--wal",
+                    "--restore",
                     "--faults",
                     "--pgbouncer",
                     "--strain",
@@ -118,6 +130,7 @@ record Options(
                 Integer.parseInt(every),
                 patroni,
                 Optional.of(values).filter(_ -> values.containsKey("--table")).map(Options::table),
+                Optional.of(values).filter(_ -> values.containsKey("--busy")).map(Options::busy),
                 Optional.ofNullable(values.get("--strain"))
                         .map(_ -> Duration.ofMinutes(count(values, "--strain"))),
                 count(values, "--harmless"));
@@ -135,6 +148,18 @@ record Options(
                                 .toList();
         return new Table(
                 count(values, "--table"), faults, values.getOrDefault("--pgbouncer", "pgbouncer"));
+    }
+
+    private static Busy busy(Map<String, String> values) {
+        return new Busy(
+                count(values, "--busy"),
+                values.containsKey("--faults")
+                        ? Arrays.stream(values.get("--faults").split(",", -1))
+                                .map(name -> named("--faults", name, BusyFault.values()))
+                                .toList()
+                        : List.of(BusyFault.values()),
+                values.containsKey("--wal") ? count(values, "--wal") : 1_050,
+                "yes".equals(values.get("--restore")));
     }
 
     private static <T extends Enum<T>> T named(String option, String name, T[] known) {
@@ -163,8 +188,13 @@ record Options(
         return usesDefaults() || harmless > 0;
     }
 
-    /** Whether the timing is the default one, and each node has volumes that can fail. */
+    /** Whether the timing is the default one. */
     boolean usesDefaults() {
+        return hasVolumes() || busy.isPresent();
+    }
+
+    /** Whether each node has volumes that can fail. */
+    boolean hasVolumes() {
         return table.isPresent() || strain.isPresent();
     }
 
@@ -190,6 +220,7 @@ record Options(
                 incidentEvery,
                 otherPatroni,
                 table.map(one -> new Table(one.samples(), faults, one.pgbouncer())),
+                busy,
                 strain,
                 harmless);
     }

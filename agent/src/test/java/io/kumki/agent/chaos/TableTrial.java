@@ -46,7 +46,7 @@ final class TableTrial {
             Duration primaryWrong,
             Duration verdictWrong) {}
 
-    private record Gap(long fromNanos, long toNanos) {
+    record Gap(long fromNanos, long toNanos) {
         Duration length() {
             return Duration.ofNanos(toNanos - fromNanos);
         }
@@ -212,7 +212,7 @@ final class TableTrial {
         return clients.stream().flatMap(client -> client.commits().stream());
     }
 
-    private static Gap longestGap(List<Client> clients, long beganNanos, long endNanos) {
+    static Gap longestGap(List<Client> clients, long beganNanos, long endNanos) {
         long[] times =
                 LongStream.concat(
                                 commits(clients)

@@ -1,0 +1,47 @@
+package io.kumki.agent.chaos;
+
+/** The events of {@link BusyTable}. Each hits a complete cluster under a {@link BusyLoad}. */
+enum BusyFault {
+    DIES_IN_BULK_LOAD("the machine dies in a bulk load"),
+    DIES("the machine dies"),
+    DIES_WITH_SLOW_STANDBY("the machine dies, and the synchronous standby replays slowly"),
+    SESSION_KILLED("a session is killed"),
+    POSTMASTER_KILLED("the postmaster is killed"),
+    SWITCHOVER("a switchover, with an archive backlog"),
+    RESTART("a restart, with an archive backlog");
+
+    final String title;
+
+    BusyFault(String title) {
+        this.title = title;
+    }
+
+    boolean killsMachine() {
+        return this == DIES_IN_BULK_LOAD || this == DIES || this == DIES_WITH_SLOW_STANDBY;
+    }
+
+    boolean isPlanned() {
+        return this == SWITCHOVER || this == RESTART;
+    }
+
+    /** Returns what undoes the fault. Agents and etcd are started again afterwards. */
+    Runnable inject(TableFault.Cast cast) {
+        ChaosNode primary = cast.primary();
+        if (killsMachine()) {
+            return TableFault.PRIMARY_DIES.inject(cast);
+        }
+        if (isPlanned()) {
+            String path = this == RESTART ? "/restart" : "/switchover";
+            String body = this == RESTART ? "{}" : "{\"leader\": \"" + primary.name + "\"}";
+            Thread.ofPlatform()
+                    .daemon()
+                    .start(() -> System.out.println(primary.request("POST", path, body)));
+        } else {
+            Hosts.signal(
+                    "KILL",
+                    (this == SESSION_KILLED ? primary.backend() : primary.postmaster())
+                            .orElseThrow());
+        }
+        return () -> {};
+    }
+}

@@ -1,0 +1,96 @@
+package io.kumki.agent.chaos;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** pgbench at a fixed rate, and on request a bulk load. Both use the first address. */
+final class BusyLoad implements AutoCloseable {
+
+    private static final int SCALE = 40;
+    private static final int PER_SECOND = 400;
+    private static final int BATCH_ROWS = 20_000;
+    private static final AtomicLong BATCHES = new AtomicLong();
+
+    private final String url;
+    private final Process pgbench;
+    private volatile Optional<Thread> bulk = Optional.empty();
+
+    BusyLoad(ChaosHaproxy haproxy, Path log) throws IOException {
+        url = haproxy.jdbcUrl(ChaosHaproxy.FIRST);
+        // a client of pgbench ends with its session
+        ProcessBuilder builder =
+                new ProcessBuilder(
+                                "sh",
+                                "-c",
+                                "while :; do \"$@\"; sleep 0.1; done",
+                                "sh",
+                                ChaosNode.binDir() + "/pgbench",
+                                "--no-vacuum",
+                                "--client=4",
+                                "--rate=" + PER_SECOND,
+                                "--latency-limit=1000",
+                                "--time=3600",
+                                haproxy.libpqUrl(ChaosHaproxy.FIRST))
+                        .redirectErrorStream(true)
+                        .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+        builder.environment().put("PGPASSWORD", ChaosNode.PASSWORD);
+        pgbench = builder.start();
+    }
+
+    static void createTables(ChaosNode primary) throws SQLException {
+        Hosts.run(
+                ChaosNode.binDir() + "/pgbench",
+                "--initialize",
+                "--init-steps=dtGvp",
+                "--scale=" + SCALE,
+                "postgresql://postgres:%s@%s/postgres"
+                        .formatted(ChaosNode.PASSWORD, primary.address()));
+        ChaosCluster.execute(primary, "GRANT ALL ON ALL TABLES IN SCHEMA public TO app");
+    }
+
+    /** Updates the accounts in batches, as fast as the server takes them. */
+    void beginBulk() {
+        Thread thread = Thread.ofPlatform().daemon().unstarted(this::writeBatches);
+        bulk = Optional.of(thread);
+        thread.start();
+    }
+
+    void endBulk() {
+        bulk = Optional.empty();
+    }
+
+    private boolean bulkRuns() {
+        return bulk.equals(Optional.of(Thread.currentThread()));
+    }
+
+    private void writeBatches() {
+        while (bulkRuns()) {
+            try (Connection connection = Client.connect(url);
+                    Statement statement = connection.createStatement()) {
+                while (bulkRuns()) {
+                    long first = BATCHES.getAndIncrement() * BATCH_ROWS % (SCALE * 100_000L);
+                    statement.execute(
+                            "UPDATE pgbench_accounts SET filler = md5(random()::text) WHERE aid > %d AND aid <= %d"
+                                    .formatted(first, first + BATCH_ROWS));
+                }
+            } catch (SQLException _) {
+                ChaosCluster.pause(Duration.ofMillis(100)); // the outage that is being measured
+            }
+        }
+    }
+
+    @Override
+    public void close() {
+        endBulk();
+        List<ProcessHandle> children = pgbench.descendants().toList();
+        pgbench.destroyForcibly().onExit().join();
+        children.forEach(ProcessHandle::destroyForcibly);
+    }
+}

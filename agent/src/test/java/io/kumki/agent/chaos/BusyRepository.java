@@ -1,0 +1,170 @@
+package io.kumki.agent.chaos;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.ZipFile;
+
+/**
+ * A local pgBackRest repository with the settings that the measured distribution installs. A script
+ * in front of pgBackRest can make the archive slow.
+ */
+record BusyRepository(Path home, Path distribution) {
+
+    private static final String TEMPLATE = "io/kumki/ctl/setup/pgbackrest.conf";
+    private static final String SEGMENT = "\\p{XDigit}{24}";
+
+    static BusyRepository of(Options options) {
+        return new BusyRepository(options.home(), options.distribution());
+    }
+
+    /** The directory of the script, which belongs at the beginning of the members' PATH. */
+    Path programs() {
+        return home.resolve("bin");
+    }
+
+    /** Writes the member's pgBackRest files, and returns what continues its parameters. */
+    String prepare(ChaosNode node, Path directory) throws IOException {
+        Path script =
+                Files.writeString(
+                        Files.createDirectories(programs()).resolve("pgbackrest"),
+                        """
+                        #!/bin/sh
+                        case "$*" in *archive-push\\ *) [ ! -e %1$s/slow ] || sleep 0.5 ;; esac
+                        PATH=${PATH#%1$s/bin:}
+                        exec pgbackrest "$@"
+                        """
+                                .formatted(home));
+        Files.setPosixFilePermissions(script, PosixFilePermissions.fromString("rwxr-xr-x"));
+        String places =
+                "repo1-path=%s/repo\nlog-path=%2$s\nlock-path=%2$s/lock\nspool-path=%2$s/spool"
+                        .formatted(home, directory);
+        Path file =
+                Files.writeString(
+                        directory.resolve("pgbackrest.conf"),
+                        template().replace("{{options}}", places));
+        if (!node.runsPatroni()) {
+            return "backup: {enabled: true, config: " + file + "}\n";
+        }
+        return """
+          archive_mode: "on"
+          archive_command: '%1$s archive-push %%p'
+        recovery_conf:
+          restore_command: '%1$s archive-get %%f "%%p"'
+        """
+                .formatted(String.join(" ", command(node, node.data)))
+                .indent(2);
+    }
+
+    private String template() throws IOException {
+        try (ZipFile jar = new ZipFile(distribution.resolve("lib/kumki-ctl.jar").toFile())) {
+            return new String(
+                    jar.getInputStream(jar.getEntry(TEMPLATE)).readAllBytes(),
+                    StandardCharsets.UTF_8);
+        }
+    }
+
+    private List<String> command(ChaosNode node, Path data) {
+        return List.of(
+                "pgbackrest",
+                "--stanza=chaos",
+                "--config=" + home.resolve(node.name).resolve("pgbackrest.conf"),
+                "--pg1-path=" + data);
+    }
+
+    private String run(ChaosNode node, Path data, String... arguments) {
+        return Hosts.asPostgres(
+                Stream.concat(command(node, data).stream(), Stream.of(arguments))
+                        .toArray(String[]::new));
+    }
+
+    /** Kumki creates the stanza itself. */
+    void createStanza(ChaosNode patroni) {
+        run(
+                patroni,
+                patroni.data,
+                "--pg1-socket-path=" + home.resolve(patroni.name),
+                "stanza-create");
+    }
+
+    /** Each segment then takes half a second longer. Returns what ends that. */
+    Runnable slowDown() {
+        Hosts.run("touch", home + "/slow");
+        return () -> Hosts.run("rm", "-f", home + "/slow");
+    }
+
+    /** How many segments wait for the archiver of this member. */
+    static long waiting(ChaosNode node) {
+        return names(node.data.resolve("pg_wal/archive_status"), 1)
+                .filter(name -> name.matches(SEGMENT + "\\.ready"))
+                .count();
+    }
+
+    /** How many complete segments of this primary the archive lacks, up to its last promotion. */
+    long lacks(ChaosNode primary) throws SQLException {
+        String current =
+                ChaosCluster.query(primary, "SELECT pg_walfile_name(pg_current_wal_lsn())");
+        Set<String> archived =
+                names(home.resolve("repo/archive"), 4)
+                        .filter(name -> name.matches(SEGMENT + "-.*"))
+                        .map(name -> name.substring(8, 24))
+                        .collect(Collectors.toSet());
+        // recycled files have numbers beyond the current one, or are archived
+        return names(primary.data.resolve("pg_wal"), 1)
+                .filter(name -> name.matches(SEGMENT))
+                .filter(name -> name.substring(0, 8).compareTo(current.substring(0, 8)) < 0)
+                .map(name -> name.substring(8))
+                .filter(number -> number.compareTo(current.substring(8)) < 0)
+                .filter(number -> !archived.contains(number))
+                .distinct()
+                .count();
+    }
+
+    /**
+     * Restores the backup that is the newest before this time, replays up to it, and returns the
+     * answer to the query.
+     */
+    String restoreAndAsk(ChaosNode node, String time, String sql) {
+        Path data = home.resolve("restored");
+        run(
+                node,
+                data,
+                "--archive-mode=off",
+                "--type=time",
+                "--target=" + time,
+                "--target-action=promote",
+                "restore");
+        String script =
+                """
+                set -e
+                trap '%1$s/pg_ctl -s -D %2$s -m immediate stop; rm -rf %2$s' EXIT
+                %1$s/pg_ctl -s -D %2$s -l %3$s/logs/restored.log -t 600 -o "-h '' -k %2$s --fsync=off --logging_collector=off --synchronous_standby_names=" start
+                ask() { %1$s/psql -XAt -h %2$s -c "$1" postgres; }
+                while [ "$(ask 'SELECT pg_is_in_recovery()')" = t ]; do sleep 0.5; done
+                ask "$0"
+                """
+                        .formatted(ChaosNode.binDir(), data, home);
+        return Hosts.asPostgres("env", "-C", home.toString(), "sh", "-c", script, sql).strip();
+    }
+
+    private static Stream<String> names(Path directory, int depth) {
+        // unlike Files.walk, this passes over a file that has just been renamed
+        String[] names = directory.toFile().list();
+        if (names == null) {
+            throw new UncheckedIOException(new IOException("can't list " + directory));
+        }
+        return Stream.of(names)
+                .flatMap(name ->
+                        depth > 1 && Files.isDirectory(directory.resolve(name))
+                                ? names(directory.resolve(name), depth - 1)
+                                : Stream.of(name));
+    }
+}
