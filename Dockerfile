@@ -136,6 +136,7 @@ COPY --from=build /opt/java-25 /opt/java-25
 COPY --from=build /opt/kumki /opt/kumki
 COPY --from=build /opt/own /opt/kumki
 RUN set -eu; \
+    sed -i '1i [global:archive-push]\ncompress-type=zst\n' /etc/pgbackrest.conf; \
     chmod a+r /etc/pgbackrest.conf; \
     chmod 1777 /var/log/pgbackrest /var/lib/pgbackrest; \
     install -d -m 1777 /var/spool/pgbackrest /opt/archivedir /usr/local/openerp/backups; \

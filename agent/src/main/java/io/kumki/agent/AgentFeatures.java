@@ -6,6 +6,7 @@ import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
+import io.kumki.agent.features.backup.ArchiveCompletion;
 import io.kumki.agent.features.backup.Backups;
 import io.kumki.agent.features.backup.recover.MemberRepository;
 import io.kumki.agent.features.backup.verify.Verifications;
@@ -34,6 +35,7 @@ import io.kumki.agent.features.roles.OpenTransactions;
 import io.kumki.agent.features.roles.RoleAnnouncer;
 import io.kumki.agent.features.roles.RoleListener;
 import io.kumki.agent.host.ServiceManager;
+import io.kumki.agent.names.MemberHosts;
 import io.kumki.agent.node.Companion;
 import io.kumki.agent.node.NameWarnings;
 import io.kumki.agent.postgres.process.ServerHooks;
@@ -81,6 +83,7 @@ final class AgentFeatures {
     private final RoleAnnouncer roles;
     private final OpenTransactions transactions;
     private final Verifications verifications;
+    private final ArchiveCompletion completion;
     private final Backups backups;
     private final Dumps dumps;
     private final AgentProcedures procedures;
@@ -120,7 +123,8 @@ final class AgentFeatures {
                         clock);
         transactions = new OpenTransactions(postgres, clock::nanos);
         verifications = new Verifications(this::backupSettings, postgres, clock);
-        backups = new Backups(this::backupSettings, postgres, clock, verifications);
+        completion = new ArchiveCompletion(postgres, () -> clock.execute(core::wake));
+        backups = new Backups(this::backupSettings, postgres, clock, verifications, completion);
         dumps = new Dumps(core::node, postgres, core.peers::takesDumps, clock);
         procedures = new AgentProcedures(vertx, core, citus);
         certificates =
@@ -148,6 +152,7 @@ final class AgentFeatures {
                 citus,
                 always(roles),
                 always(new NameWarnings()),
+                withEtcd(new MemberHosts()::afterTurn),
                 withEtcd(new RosterKeeper(core.store)::afterTurn),
                 withEtcd(new VerifiedKeeper(core.store, verifications::status)::afterTurn),
                 always(new RewindGrants(postgres)::afterTurn),
@@ -158,6 +163,7 @@ final class AgentFeatures {
                 always(procedures.restores().restorer()),
                 procedures.restores().pointSchedule(),
                 always(verifications::afterTurn),
+                always(completion::afterTurn),
                 always(backups::afterTurn),
                 always(dumps::afterTurn),
                 image.<Companion>map(duties -> duties::afterTurn),

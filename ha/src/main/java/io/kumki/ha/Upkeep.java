@@ -17,6 +17,7 @@ import io.kumki.ha.model.SlotChange;
 import io.kumki.ha.procedure.ReplayWait;
 import io.kumki.ha.slots.SlotPlan;
 import io.kumki.ha.standby.StandbyWatch;
+import io.kumki.ha.sync.PromotionCheckpoint;
 import io.kumki.ha.sync.StrictGate;
 import io.kumki.ha.sync.SyncPlan;
 import java.time.Duration;
@@ -96,6 +97,13 @@ public final class Upkeep {
         }
         if (free && (StandbyWatch.replayIsOverdue(s) || ReplayWait.endsReaders(s))) {
             actions.add(new Action.UnblockReplay());
+        }
+        if (free && StandbyWatch.mayReconnect(s)) {
+            actions.add(new Action.Reconnect());
+        }
+        // as a standby, it archives the rest while it streams
+        if (s.finishesStop() && s.otherLeads() && !s.endingAsked()) {
+            actions.add(new Action.StopArchiver());
         }
         if (s.server().answer().isPresent() && free) {
             List<SlotChange> changes = SlotPlan.changes(s);
@@ -204,9 +212,7 @@ public final class Upkeep {
 
     private static void primary(
             Situation s, LocalServer.Answer.Primary primary, List<Action> actions) {
-        boolean checkpointDue =
-                primary.timeline() > 1
-                        && s.memory().leader().checkpointedTimeline() != primary.timeline();
+        boolean checkpointDue = PromotionCheckpoint.isDue(s);
         // not in every turn, because a renamed leader's former name stays in the history
         boolean mayReuseNumber =
                 checkpointDue && Histories.endsWithAnother(s.cluster().history(), s.me());
@@ -214,7 +220,7 @@ public final class Upkeep {
         if (mayReuseNumber || s.cluster().history().clusterTimeline() != primary.timeline()) {
             actions.add(new Action.PublishHistory(primary.timeline()));
         }
-        if (checkpointDue) {
+        if (checkpointDue && !PromotionCheckpoint.waits(s, primary)) {
             actions.add(new Action.CheckpointAfterPromote(primary.timeline()));
         }
     }

@@ -23,6 +23,7 @@ import io.kumki.ha.history.EarlierCopyRows;
 import io.kumki.ha.history.TimelineRows;
 import io.kumki.ha.leader.DownLeaderRows;
 import io.kumki.ha.leader.LeaderRows;
+import io.kumki.ha.leader.SlowRecoveryRows;
 import io.kumki.ha.leader.StalledLeaderRows;
 import io.kumki.ha.leader.SwitchoverWaitRows;
 import io.kumki.ha.lifecycle.BootstrapRows;
@@ -158,6 +159,7 @@ public class RulesTest {
                         BootstrapRows.all(),
                         OperatorRows.all(),
                         RecoveryRows.all(),
+                        SlowRecoveryRows.all(),
                         LeaderRows.all(),
                         SwitchoverWaitRows.all(),
                         DownLeaderRows.all(),

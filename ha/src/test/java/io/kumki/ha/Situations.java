@@ -130,6 +130,7 @@ public final class Situations {
     private Optional<String> unguarded = Optional.empty();
     private Optional<String> namesake = Optional.empty();
     private boolean newcomer;
+    private boolean citus;
     private Self.RejoinPolicy rejoin = new Self.RejoinPolicy(true, false, false);
     private DataDirectory data;
     private Postmaster postmaster = Postmaster.RUNNING;
@@ -810,6 +811,17 @@ public final class Situations {
     }
 
     /** So much room on the WAL volume. */
+    public Situations citus() {
+        citus = true;
+        return this;
+    }
+
+    /** A crash recovery would replay this much WAL. */
+    public Situations redo(long bytes) {
+        health = health.withRedoBytes(bytes);
+        return this;
+    }
+
     public Situations walRoom(long freeBytes) {
         health =
                 new Health(
@@ -1156,7 +1168,8 @@ public final class Situations {
                         namesake,
                         "shop",
                         view.siteOf(me),
-                        newcomer),
+                        newcomer,
+                        citus),
                 view,
                 ClusterSettings.of(settings),
                 new LocalServer(

@@ -58,6 +58,21 @@ class UpkeepTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"1, true", "30, false"})
+    void aStandbyReconnectsAtOnceForALimitedTime(int seconds, boolean reconnects) {
+        Situations s =
+                standby()
+                        .answers(Situations.standbyAnswer(1000, false))
+                        .stalledFor(java.time.Duration.ofSeconds(seconds));
+
+        assertThat(
+                        Upkeep.plan(s.get(), Optional.empty())
+                                .actions()
+                                .contains(new Action.Reconnect()))
+                .isEqualTo(reconnects);
+    }
+
+    @ParameterizedTest
     @CsvSource({"3, 1, true", "1, 1, false", "3, 0, false"})
     void readersMayDelayAReconnectionOnlyBriefly(int seconds, int unreplayed, boolean ends) {
         Answer.Standby answer =

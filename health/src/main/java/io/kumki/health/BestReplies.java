@@ -44,7 +44,22 @@ final class BestReplies {
         }
         return evidence.leader()
                 .filter(Report::primary)
-                .map(leader -> new Reply(Answer.yes, leader.name() + " is the primary"));
+                .map(leader ->
+                        new Reply(
+                                Answer.yes,
+                                leader.name() + " is the primary" + afterCrash(leader)));
+    }
+
+    private static String afterCrash(Report leader) {
+        Optional<String> pause = leader.estimate("crash");
+        return leader.estimate("crash_recovery")
+                .map(recovery ->
+                        "; a crash recovery would take "
+                                + recovery
+                                + pause.filter(time -> !time.equals(recovery))
+                                        .map(time -> ", so it would hand over in " + time)
+                                        .orElse(""))
+                .orElse("");
     }
 
     private static Optional<Reply> failover(Evidence evidence) {
@@ -52,6 +67,11 @@ final class BestReplies {
             return off("this is a single server");
         }
         Rehearsal rehearsal = new Rehearsal(evidence.view(), evidence.reports());
+        String time =
+                evidence.leader()
+                        .flatMap(leader -> leader.estimate("failover"))
+                        .map(text -> "; that would take " + text)
+                        .orElse("");
         return rehearsal.winners().stream()
                 .map(Report::name)
                 .reduce((one, other) -> one + " or " + other)
@@ -62,7 +82,8 @@ final class BestReplies {
                                         + " would take over"
                                         + (rehearsal.synchronous()
                                                 ? " with every synchronous commit"
-                                                : ", but the last commits may be lost")));
+                                                : ", but the last commits may be lost")
+                                        + time));
     }
 
     private static Reply siteLoss(Evidence evidence) {

@@ -3,6 +3,7 @@ package io.kumki.health;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.Question.Answer;
@@ -20,6 +21,11 @@ final class MemberChecks {
 
     /** Replaying this much delays a promotion noticeably. */
     private static final long REPLAY_BACKLOG_BYTES = 256L << 20;
+
+    private static final long LONG_REPLAY_SECONDS = 10;
+
+    /** An archiver that keeps up takes a segment within seconds. */
+    private static final Duration OLD_BACKLOG = Duration.ofMinutes(1);
 
     private static final int LOW_FREE_PERCENT = 10;
     private static final int CRITICAL_FREE_PERCENT = 3;
@@ -50,6 +56,7 @@ final class MemberChecks {
         }
         checks.parameters();
         checks.replay();
+        checks.backlogs(view);
         checks.volumes(report.leads(view) ? Question.write : Question.failover);
         checks.dumps();
         checks.pooler(facts);
@@ -130,6 +137,41 @@ final class MemberChecks {
                                                 + " isn't ready for a failover to "
                                                 + name,
                                         "Check that its consumer is running. See docs/options/slots.md.")));
+    }
+
+    private void backlogs(ClusterView view) {
+        JsonNode status = report.status();
+        Duration waited = Duration.ofSeconds(status.path("archive_backlog_seconds").asLong());
+        if (waited.compareTo(OLD_BACKLOG) >= 0 && !status.has("archiver_stuck")) {
+            findings.add(
+                    Check.archiver.warning(
+                            "the archive is "
+                                    + Amounts.time(waited)
+                                    + " behind "
+                                    + name
+                                    + ", so a restore can't reach later commits",
+                            "Speed up archive_command. In pgBackRest's file, set compress-type=zst, and for a distant repository archive-async=y and process-max=2."));
+        }
+        report.text("waits_for_checkpoint")
+                .ifPresent(wait ->
+                        findings.add(
+                                Check.lag
+                                        .warning(
+                                                "on " + name + ", " + wait,
+                                                "Wait, because PostgreSQL can't interrupt a checkpoint. A faster disk shortens it.")
+                                        .answers(Answer.at_risk, Question.write)));
+        for (Member member : view.members().values()) {
+            long seconds = status.path("replay_seconds").path(member.name().value()).asLong();
+            if (seconds >= LONG_REPLAY_SECONDS && !member.tags().nofailover()) {
+                findings.add(
+                        Check.lag.warning(
+                                member.name()
+                                        + " would replay for about "
+                                        + seconds
+                                        + " s before a promotion",
+                                "Check its disk and its load. Tag a delayed standby nofailover."));
+            }
+        }
     }
 
     private void dumps() {

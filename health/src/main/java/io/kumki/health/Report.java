@@ -75,6 +75,16 @@ public record Report(
         return state().is(ServerState.RUNNING);
     }
 
+    /**
+     * How long the leader expects an event to stop writes, such as {@code about 4 s}.
+     *
+     * @param event {@code failover}, {@code crash} or {@code crash_recovery}
+     */
+    Optional<String> estimate(String event) {
+        return Optional.ofNullable(status.path("estimated_seconds").get(event))
+                .map(seconds -> "about " + Math.max(1, Math.round(seconds.asDouble())) + " s");
+    }
+
     /** Whether its server takes writes. */
     public boolean primary() {
         return running() && status.path("xlog").has("location");

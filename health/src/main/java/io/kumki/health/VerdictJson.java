@@ -33,6 +33,10 @@ public final class VerdictJson {
             BackupChecks.lastBackup(known.reports())
                     .ifPresent(time -> fields.put("last_backup", time.toString()));
             BackupChecks.verified(known).ifPresent(time -> fields.put("verified", time.toString()));
+            known.leader()
+                    .map(leader -> leader.status().path("estimated_seconds"))
+                    .filter(JsonNode::isObject)
+                    .ifPresent(estimates -> fields.put("estimated_seconds", numbers(estimates)));
             fields.put("members", members(known));
             fields.put(
                     "witnesses",
@@ -55,6 +59,12 @@ public final class VerdictJson {
         fields.put("reason", reply.reason());
         reply.evidenceAge().ifPresent(age -> fields.put("evidence_age_seconds", age.toSeconds()));
         return fields;
+    }
+
+    private static Map<String, Double> numbers(JsonNode object) {
+        Map<String, Double> numbers = new TreeMap<>();
+        object.forEachEntry((name, value) -> numbers.put(name, value.asDouble()));
+        return numbers;
     }
 
     private static List<Object> members(Evidence evidence) {

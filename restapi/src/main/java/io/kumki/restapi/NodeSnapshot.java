@@ -73,6 +73,7 @@ public record NodeSnapshot(
      * @param silentLeader with {@code fast_failover}, the leader whose machine doesn't answer
      * @param walWriter the leader that wrote this standby's WAL on its timeline; empty if unknown
      * @param stall present while this primary can't commit
+     * @param delays what backlogs cost now
      */
     public record Condition(
             Volumes volumes,
@@ -84,7 +85,8 @@ public record NodeSnapshot(
             Optional<String> foreignTimeline,
             Optional<String> silentLeader,
             Optional<String> walWriter,
-            Optional<Stall> stall) {
+            Optional<Stall> stall,
+            Delays delays) {
 
         public static final Condition GOOD =
                 new Condition(
@@ -97,7 +99,8 @@ public record NodeSnapshot(
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        Optional.empty());
+                        Optional.empty(),
+                        Delays.NONE);
 
         public Condition {
             primaries = List.copyOf(primaries);

@@ -1868,6 +1868,7 @@ components:
               reason: {type: string}
               evidence_age_seconds: {type: integer, description: 'for a yes, the age of the oldest test on which it rests'}
         findings: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}}
+        estimated_seconds: {$ref: '#/components/schemas/Estimates'}
         restorable_until: {type: string}
         last_backup: {type: string}
         verified: {type: string, description: 'when the last test restore ended, if it passed'}
@@ -2001,7 +2002,18 @@ components:
             failing: {type: boolean}
         pooler: {$ref: '#/components/schemas/Pooler'}
         archiver_stuck: {type: string, description: the WAL segment that the primary's archiver is stuck on}
+        archive_backlog_seconds: {type: integer, description: how long the oldest WAL segment has waited for the archiver}
+        waits_for_checkpoint: {type: string, description: a change of the synchronous standbys that waits for a checkpoint}
+        estimated_seconds: {$ref: '#/components/schemas/Estimates'}
+        replay_seconds: {type: object, additionalProperties: {type: number}, description: 'on the leader, how long each standby must replay before a promotion'}
         multiple_primaries: {type: array, items: {type: string}}
+    Estimates:
+      type: object
+      description: how long the leader expects each event to stop writes now
+      properties:
+        failover: {type: number, description: the death of its machine; only with a standby that can take over}
+        crash_recovery: {type: number, description: a restart in place after a crash}
+        crash: {type: number, description: 'a crash, after which the agent restarts in place or hands over'}
     Pooler:
       type: object
       properties:

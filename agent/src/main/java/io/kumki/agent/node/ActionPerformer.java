@@ -248,6 +248,14 @@ final class ActionPerformer {
                 server.unblockReplay();
                 yield done();
             }
+            case Action.Reconnect() -> {
+                server.reconnect();
+                yield done();
+            }
+            case Action.StopArchiver() -> {
+                server.stopArchiver();
+                yield done();
+            }
             case Action.ResumeReplay() -> {
                 resumeReplay();
                 yield done();

@@ -154,6 +154,8 @@ final class DecisionLog {
             case Action.ResumeReplay _ -> "resume the replay";
             case Action.AcceptDamagedWal() -> "accept the loss of damaged WAL";
             case Action.UnblockReplay _ -> "end the sessions that block the replay";
+            case Action.Reconnect() -> "reconnect to the upstream";
+            case Action.StopArchiver() -> "stop the archiver";
             case Action.ReconcileSlots _ -> "update the replication slots";
         };
     }

@@ -13,6 +13,7 @@ import io.kumki.ha.history.EarlierCopy;
 import io.kumki.ha.history.TimelineCheck;
 import io.kumki.ha.history.WalOrigin;
 import io.kumki.ha.leader.CrashRules;
+import io.kumki.ha.leader.Estimates;
 import io.kumki.ha.leader.Stalls;
 import io.kumki.ha.lifecycle.Published;
 import io.kumki.ha.model.DamagedWal;
@@ -22,6 +23,8 @@ import io.kumki.ha.model.Stall;
 import io.kumki.ha.standby.FastFailoverRules;
 import io.kumki.ha.standby.StandstillCheck;
 import io.kumki.ha.sync.FailedPromotions;
+import io.kumki.ha.sync.SyncPlan;
+import io.kumki.restapi.Delays;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.documents.WireTime;
 import java.time.Duration;
@@ -32,6 +35,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Makes the snapshot that the REST API serves out of a turn's facts. */
@@ -98,7 +102,24 @@ final class SnapshotMaker {
                         WalOrigin.writer(s).map(MemberName::value),
                         Stalls.blockingWrites(s)
                                 .filter(_ -> !s.followsRemote())
-                                .map(SnapshotMaker::stall)));
+                                .map(SnapshotMaker::stall),
+                        delays(s)));
+    }
+
+    private static Delays delays(Situation s) {
+        SortedMap<String, Duration> estimates = new TreeMap<>();
+        SortedMap<String, Duration> replay = new TreeMap<>();
+        if (s.iHoldKey() && s.server().primary()) {
+            estimates.put("crash_recovery", Estimates.crashRecovery(s));
+            estimates.put("crash", Estimates.crash(s));
+            Estimates.failover(s).ifPresent(time -> estimates.put("failover", time));
+            Estimates.replay(s).forEach((name, time) -> replay.put(name.value(), time));
+        }
+        return new Delays(
+                s.server().health().archiveBacklog(),
+                SyncPlan.waitForCheckpoint(s),
+                estimates,
+                replay);
     }
 
     private static NodeSnapshot.Stall stall(Stall stall) {

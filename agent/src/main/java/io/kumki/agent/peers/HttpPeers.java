@@ -1,5 +1,7 @@
 package io.kumki.agent.peers;
 
+import io.kumki.agent.names.HostNames;
+import io.kumki.agent.names.MemberHosts;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.common.tls.HandshakeFailure;
@@ -44,6 +46,7 @@ public final class HttpPeers implements Peers {
     /** Enough for any status document; more is not one. */
     private static final int MAX_BODY_BYTES = 1 << 20;
 
+    private final Vertx vertx;
     private final HttpClient client;
     private final LoopClock clock;
     private final Supplier<Optional<String>> authorization;
@@ -64,6 +67,7 @@ public final class HttpPeers implements Peers {
                         new HttpClientOptions().setConnectTimeout(1_000).setKeepAlive(false),
                         // no connection is kept, and the cleaner would wake the agent every second
                         new PoolOptions().setCleanerPeriod(60_000));
+        this.vertx = vertx;
         this.tls = tls;
         this.clock = clock;
         this.authorization = authorization;
@@ -85,8 +89,25 @@ public final class HttpPeers implements Peers {
                 .map(body ->
                         body.length() > MAX_BODY_BYTES
                                 ? new PeerAnswer.Unreachable("its answer is too long")
-                                : PeerDocument.read(body.toString()))
+                                : answerOf(member, body))
                 .otherwise(failure -> new PeerAnswer.Unreachable(message(failure)));
+    }
+
+    /** A container may have got the last address of another one, and must not vote for both. */
+    private static PeerAnswer answerOf(Member member, Buffer body) {
+        boolean another =
+                member.addresses()
+                                .apiUrl()
+                                .flatMap(MemberHosts::host)
+                                .filter(HostNames::inDoubt)
+                                .isPresent()
+                        && Json.object(body).orElse(Map.of()).get("patroni")
+                                instanceof Map<?, ?> identity
+                        && identity.get("name") instanceof String name
+                        && !name.equals(member.name().value());
+        return another
+                ? new PeerAnswer.Unreachable("another member answers at its last address")
+                : PeerDocument.read(body.toString());
     }
 
     @Override
@@ -288,9 +309,8 @@ public final class HttpPeers implements Peers {
         authorization.get().ifPresent(value -> request.putHeader("Authorization", value));
     }
 
-    /** Vert.x throws at some addresses, such as one without a host, instead of failing. */
     private Future<HttpClientRequest> opened(RequestOptions request) {
-        return Future.succeededFuture(request).compose(client::request);
+        return HostNames.open(vertx, client, request);
     }
 
     private static String message(Throwable failure) {

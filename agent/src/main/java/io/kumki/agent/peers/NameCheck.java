@@ -1,5 +1,6 @@
 package io.kumki.agent.peers;
 
+import io.kumki.agent.names.HostNames;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.cluster.UrlPlace;
@@ -71,8 +72,7 @@ public final class NameCheck {
                         .withConnectHandler(connection -> spokeTls.set(connection.isSsl()))
                         .build();
         Future<Optional<String>> answer =
-                Future.succeededFuture(request)
-                        .compose(client::request)
+                HostNames.open(vertx, client, request)
                         .compose(HttpClientRequest::send)
                         .map(_ -> Optional.of("answers"));
         return Within.limit(answer, limit, clock, () -> new IllegalStateException("no answer"))

@@ -169,6 +169,16 @@ public final class LocalPostgres implements PostgresServer {
     }
 
     @Override
+    public void reconnect() {
+        threads.execute(operations::reconnect);
+    }
+
+    @Override
+    public void stopArchiver() {
+        operations.stopArchiver();
+    }
+
+    @Override
     public void onProcessChange(Runnable listener) {
         operations.onChange(listener);
     }

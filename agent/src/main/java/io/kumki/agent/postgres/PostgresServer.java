@@ -55,6 +55,12 @@ public interface PostgresServer {
     /** Begins to end the sessions that the standby's replay waits for, and logs them. */
     default void unblockReplay() {}
 
+    /** Ends the standby's pause between two attempts to connect. Doesn't block. */
+    default void reconnect() {}
+
+    /** The stop that is under way doesn't wait for the archive's backlog. Doesn't block. */
+    default void stopArchiver() {}
+
     /**
      * Prepares a standby on this timeline for {@link ArchivePatience#BRIEF}. Call it in every turn.
      */
@@ -64,8 +70,9 @@ public interface PostgresServer {
     default void doubtArchive() {}
 
     /**
-     * Calls {@code listener} as soon as the postmaster process has ended or the server changes to
-     * accepting connections, and every second while the primary's commits wait.
+     * Calls {@code listener} as soon as the postmaster process has ended, a backend has crashed,
+     * the stream has ended or the server accepts connections, and every second while the primary's
+     * commits wait.
      */
     void onProcessChange(Runnable listener);
 

@@ -12,6 +12,7 @@ import io.kumki.agent.postgres.health.ServerObserver;
 import io.kumki.agent.postgres.health.StallWatch;
 import io.kumki.agent.postgres.health.WalPosition;
 import io.kumki.agent.postgres.process.CallbackScripts;
+import io.kumki.agent.postgres.process.ChildWatch;
 import io.kumki.agent.postgres.process.CoveredServer;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
@@ -89,6 +90,7 @@ final class ServerOperations {
     private final ServerObserver observer;
     private final HealthWatch health;
     private final ServerWatch watch;
+    private final ChildWatch children = new ChildWatch();
     private final StallWatch stalls;
     private final ReplayCheck replay;
     private final ArchiveWatch archive;
@@ -175,6 +177,9 @@ final class ServerOperations {
         rejoin.backlog().look(seen);
         alsoObserved.accept(installation.dataDir());
         stalls.follow(seen);
+        observer.lastReading()
+                .filter(_ -> seen.answer().isPresent())
+                .ifPresent(reading -> children.follow(reading.watchedPid()));
         return withFindings(seen);
     }
 
@@ -224,6 +229,14 @@ final class ServerOperations {
                         new ReplayBlockers(work).end(server, ReplayBlockers.SHORT_TRANSACTION));
     }
 
+    void reconnect() {
+        process.wakeReplay();
+    }
+
+    void stopArchiver() {
+        stopper.leaveBacklog();
+    }
+
     WalPosition walPosition() {
         return walPosition;
     }
@@ -231,6 +244,7 @@ final class ServerOperations {
     void onChange(Runnable listener) {
         watch.listen(listener);
         stalls.listen(listener);
+        children.listen(listener);
     }
 
     RejoinOperations rejoin() {
@@ -359,7 +373,7 @@ final class ServerOperations {
     private OperationResult startAsStandby(
             StandbyTarget target, List<String> arguments, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
-        Role role = new Role.Standby(following.settings(target));
+        Role role = new Role.Standby(following.freshSettings(target));
         OperationResult result = start(role, arguments, limit, cancellation);
         following.wrote(target);
         return result;
@@ -477,7 +491,7 @@ final class ServerOperations {
     }
 
     OperationResult follow(StandbyTarget target) throws IOException, InterruptedException {
-        RecoverySettings settings = following.settings(target);
+        RecoverySettings settings = following.freshSettings(target);
         Optional<ProcessIdentity> server = process.postmaster();
         Duration limit = installation.config().pgCtlTimeout();
         if (server.isEmpty()) {
@@ -543,6 +557,7 @@ final class ServerOperations {
     void close() {
         rejoin.backlog().close(process.postmaster().isPresent());
         watch.close();
+        children.listen(() -> {});
         stalls.close();
         callbacks.close();
         closeConnections();

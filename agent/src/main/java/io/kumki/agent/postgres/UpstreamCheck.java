@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres;
 
+import io.kumki.agent.names.HostNames;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.health.MonitoringQuery.Reading;
 import io.kumki.agent.postgres.settings.ConfigFiles;
@@ -9,12 +10,15 @@ import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.StandbyTarget;
 import io.kumki.ha.model.Upstream;
+import io.vertx.core.Future;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * the parameter. It also compares the files that a restart would use.
  */
 final class UpstreamCheck {
+
+    private static final long LOOKUP_MILLIS = 500;
 
     private final ServerSetup installation;
     private final ConfigFiles files;
@@ -39,8 +45,22 @@ final class UpstreamCheck {
 
     RecoverySettings settings(StandbyTarget target) throws IOException {
         SortedMap<String, String> before = files.recoverySettings();
-        return RecoverySettings.of(
-                named(target, before), installation.config(), installation.major(), before);
+        return UpstreamAddress.added(
+                RecoverySettings.of(
+                        named(target, before), installation.config(), installation.major(), before),
+                target,
+                before);
+    }
+
+    /** Like {@link #settings}, with the upstream's present address if that arrives in time. */
+    RecoverySettings freshSettings(StandbyTarget target) throws IOException, InterruptedException {
+        CountDownLatch answered = new CountDownLatch(1);
+        UpstreamAddress.host(target)
+                .map(HostNames::refresh)
+                .orElseGet(Future::succeededFuture)
+                .onComplete(_ -> answered.countDown());
+        var _ = answered.await(LOOKUP_MILLIS, TimeUnit.MILLISECONDS);
+        return settings(target);
     }
 
     void membersAre(List<MemberName> names) {
@@ -77,6 +97,9 @@ final class UpstreamCheck {
         if (written.get() == null) {
             // an adopted standby gets our settings once
             return false;
+        }
+        if (reading.flatMap(Reading::receiverConninfo).isEmpty()) {
+            UpstreamAddress.host(target).ifPresent(HostNames::refresh); // it may have moved
         }
         RecoverySettings wanted = settings(target);
         if (!wanted.values().equals(files.recoverySettings())) {
@@ -130,7 +153,7 @@ final class UpstreamCheck {
             return false;
         }
         ConnInfo receiver = ConnInfo.lenient(reading.receiverConninfo().orElse(""));
-        return receiver.get("host").map(upstream.host()::equals).orElse(true)
+        return receiver.host().map(upstream.host()::equals).orElse(true)
                 && receiver.get("port").map(Integer.toString(upstream.port())::equals).orElse(true);
     }
 

@@ -189,7 +189,8 @@ public final class AgentConfiguration implements ConfigurationSource {
                                 Optional.empty(),
                                 "CLUSTER",
                                 Optional.empty(),
-                                false)
+                                false,
+                                node.citus().isPresent())
                         .withSite(site)
                         .withNewcomer(newcomer)
                         .inCluster(

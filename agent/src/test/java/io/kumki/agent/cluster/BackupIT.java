@@ -157,7 +157,7 @@ class BackupIT {
     }
 
     @Test
-    void aNewTimelineGetsABackupAndADamagedBackupExpiresNothing() throws Exception {
+    void aGapBeforeANewTimelineGetsABackupAndADamagedBackupExpiresNothing() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(1, TestCluster.Settings.USUAL)) {
             TestNode node = cluster.nodes.getFirst();
             InProcessCtl kumkictl = new InProcessCtl(node);
@@ -170,6 +170,12 @@ class BackupIT {
             byte[] page = Files.readAllBytes(table);
             page[page.length / 2] ^= 1;
             Files.write(table, page);
+            node.pgCtl("start", "-o", "-c archive_mode=off -c wal_keep_size=0");
+            for (int i = 0; i < 3; i++) {
+                node.execute("CREATE TABLE public.unarchived" + i + " ()");
+                node.execute("SELECT pg_switch_wal()");
+            }
+            node.pgCtl("stop");
             // a cleanly stopped primary would keep its timeline
             Files.writeString(node.data().resolve("standby.signal"), "");
             node.pgCtl("start");

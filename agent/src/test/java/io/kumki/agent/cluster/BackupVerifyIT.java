@@ -216,25 +216,12 @@ class BackupVerifyIT {
     @Test
     @Order(8)
     void theReplayFollowsANewTimeline() throws Exception {
-        awaitBackups(second, 2);
-        String newer = second.json("/backups").at("/1/label").asText();
-        Tools.Result expired =
-                Tools.run(
-                        LIMIT,
-                        List.of(
-                                "pgbackrest",
-                                "--config=" + second.dir.resolve("pgbackrest.conf"),
-                                "--stanza=it",
-                                "--set=" + newer,
-                                "expire"));
-        assertThat(expired.exitCode()).as(expired.output()).isZero();
+        archive(second, "SELECT txid_current()");
 
-        assertThat(verify(0)).contains("complete up to 00000002").doesNotContain(newer);
+        assertThat(verify(0)).contains("complete up to 00000002");
+        assertThat(second.json("/backups")).as("the archive has no gap").hasSize(1);
 
-        // The leader would replace the expired backup during a later test, and may have begun.
-        await(
-                "a backup on the new timeline",
-                () -> !kumkictl.prints("backup run --type diff").contains("a backup is running"));
+        kumkictl.exits(0, "backup run --type diff");
         awaitBackups(second, 2);
     }
 

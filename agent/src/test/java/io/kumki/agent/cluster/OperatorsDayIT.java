@@ -200,7 +200,7 @@ class OperatorsDayIT {
         awaitWrites();
         repository.repair();
         cluster.awaitHealthy();
-        // the check fails until the leader has taken a backup on its new timeline
+        // the check fails until the former primary has archived its backlog
         Await.untilAsserted(
                 "a passed backup check",
                 LIMIT,
@@ -211,7 +211,7 @@ class OperatorsDayIT {
     /** A switchover, or a restart of the only server. */
     private void stopPrimaryWithDueSegments() throws Exception {
         TestNode former = leader();
-        // enough to outlast a switchover; a restart waits for all of them
+        // enough to outlast a switchover
         int segments = layout == Layout.SINGLE ? 5 : 25;
         await(
                 "segments that wait for the archive",

@@ -350,6 +350,10 @@ final class TestCluster implements AutoCloseable {
                 assertThat(UnlistedFiles.around(node.data()))
                         .as("files that KumkiFile must list")
                         .isEmpty());
+        nodes.forEach(node ->
+                assertThat(BlockingCalls.in(node.blockingCalls()))
+                        .as("calls that block the event loop")
+                        .isEmpty());
         if (!Boolean.getBoolean("kumki.it.keep")) {
             TestDirectories.remove(home);
         }

@@ -121,7 +121,12 @@ final class TestNode {
     }
 
     void start() {
-        startFrom(Distribution.home());
+        startFrom(Distribution.home(), BlockingCalls.options(blockingCalls()));
+    }
+
+    /** Where its agents record what blocks their event loop. */
+    Path blockingCalls() {
+        return dir.resolve("blocking-calls");
     }
 
     /** Starts the agent of a distribution, such as an earlier release. */

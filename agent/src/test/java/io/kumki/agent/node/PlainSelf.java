@@ -26,6 +26,7 @@ public final class PlainSelf {
                 Optional.empty(),
                 "CLUSTER",
                 Optional.empty(),
+                false,
                 false);
     }
 }

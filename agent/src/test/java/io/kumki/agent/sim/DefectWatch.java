@@ -59,6 +59,7 @@ final class DefectWatch implements AutoCloseable {
                                 || mode == Simulation.Mode.FAST_QUORUM
                                 || mode == Simulation.Mode.LOST_ARCHIVE
                                 || mode == Simulation.Mode.SICK
+                                || mode == Simulation.Mode.BUSY
                                 || mode == Simulation.Mode.SITES
                                 || mode == Simulation.Mode.SITES_QUORUM)
                         && message.contains("more than one primary takes writes");

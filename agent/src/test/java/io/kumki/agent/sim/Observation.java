@@ -52,7 +52,8 @@ final class Observation {
                                                 Health.Cause.Kind.NO_ROOM,
                                                 "No space left on device"))
                                 : Optional.empty())
-                .withStall(server.sickness().reported());
+                .withStall(server.sickness().reported())
+                .withRedoBytes(server.workload().redoBytes());
     }
 
     private static LocalServer.Postmaster postmaster(SimServer server) {
@@ -110,7 +111,8 @@ final class Observation {
                         server.startTime(),
                         VERSION,
                         senders,
-                        new LocalServer.SyncSetting(server.syncNames(), true),
+                        new LocalServer.SyncSetting(
+                                server.syncNames(), server.workload().checkpointerIdle()),
                         server.memoryTime(),
                         Optional.empty());
         if (server.primary()) {

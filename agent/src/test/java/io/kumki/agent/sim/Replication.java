@@ -82,6 +82,11 @@ final class Replication {
         retryAt = world.now();
     }
 
+    /** Ends the pause between two attempts. */
+    void hurry() {
+        retryAt = world.now();
+    }
+
     private void next() {
         standby.later(
                 chance.millis(40, 160),
@@ -95,7 +100,9 @@ final class Replication {
 
     private void pump() {
         long large = (standby.end() - standby.replayed()) / LARGE_BYTES * LARGE_BYTES;
-        standby.replay(standby.replayed() + chance.between(200, 2_000) + large / 4);
+        standby.replay(
+                standby.replayed()
+                        + standby.workload().replayBytes(chance.between(200, 2_000) + large / 4));
         String wanted = standby.upstream().orElse(null);
         received |= wanted != null && standby.replayed() == standby.end();
         if (connectedTo != null && !connectedTo.equals(wanted)) {

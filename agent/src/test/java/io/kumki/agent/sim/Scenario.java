@@ -74,6 +74,7 @@ record Scenario(
                                 SimFaults.Kind.UPGRADE_CANCELLED,
                                 SimFaults.Kind.ROLLING_CANCELLED,
                                 SimFaults.Kind.MACHINE_SICK,
+                                SimFaults.Kind.BUSY,
                                 SimFaults.Kind.KEY_FREED,
                                 SimFaults.Kind.SITE_FAILS,
                                 SimFaults.Kind.COPY_PROMOTED))) {
@@ -304,18 +305,15 @@ record Scenario(
     }
 
     /**
-     * Sick machines in a synchronous mode: alone with {@code fast_failover}, or among other faults
-     * with or without it.
+     * A kind of fault in a synchronous mode: alone with {@code fast_failover}, or among other
+     * faults with or without it.
      */
-    Scenario withSickMachines(long seed) {
+    Scenario withSynchronous(SimFaults.Kind kind, long seed) {
         String mode = seed % 2 == 0 ? "on" : "quorum";
         return switch (Math.floorMod(seed, 3)) {
-            case 0 ->
-                    withSilentStandbys()
-                            .withFastFailover(mode, seed / 3)
-                            .withOnly(SimFaults.Kind.MACHINE_SICK);
-            case 1 -> withFastFailover(mode, seed / 3).withMore(SimFaults.Kind.MACHINE_SICK);
-            default -> withSync(seed / 3).withMore(SimFaults.Kind.MACHINE_SICK);
+            case 0 -> withSilentStandbys().withFastFailover(mode, seed / 3).withOnly(kind);
+            case 1 -> withFastFailover(mode, seed / 3).withMore(kind);
+            default -> withSync(seed / 3).withMore(kind);
         };
     }
 

@@ -19,7 +19,7 @@ final class SickMachines {
 
     /** Returns what heals the fault; empty if none began. */
     Optional<Runnable> begin() {
-        if (busy || !complete()) {
+        if (busy || !isComplete(cluster)) {
             return Optional.empty();
         }
         busy = true;
@@ -46,7 +46,7 @@ final class SickMachines {
         });
     }
 
-    private boolean complete() {
+    static boolean isComplete(Cluster cluster) {
         return cluster.ailment().isEmpty()
                 && !cluster.etcd().view().sync().standbys().isEmpty()
                 && cluster.nodes().stream()

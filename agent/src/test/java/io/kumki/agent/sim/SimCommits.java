@@ -48,6 +48,9 @@ final class SimCommits {
 
     private boolean confirmed(long at) {
         Setting now = setting();
+        if (!node.server().workload().commitsWait() || now.count() == 0) {
+            return !node.server().workload().commitsWait();
+        }
         int missing = now.count();
         for (SimNode other : node.parts().cluster().nodes()) {
             if (missing > 0

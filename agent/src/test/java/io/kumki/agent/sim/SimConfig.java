@@ -53,6 +53,7 @@ final class SimConfig implements ConfigurationSource {
                         Optional.empty(),
                         "CLUSTER",
                         Optional.empty(),
+                        false,
                         false)
                 .withSite(Optional.ofNullable(scenario.sites().get(name)));
     }

@@ -94,7 +94,9 @@ final class SimFaults {
         /** See {@link SickMachines}. */
         MACHINE_SICK,
         /** See {@link SiteFaults}. */
-        SITE_FAILS
+        SITE_FAILS,
+        /** See {@link BusyServers}. Each checkpoint after a promotion is slow too. */
+        BUSY
     }
 
     private final Cluster cluster;
@@ -104,6 +106,7 @@ final class SimFaults {
     private final PlannedStops stops;
     private final SickMachines sick;
     private final SiteFaults sites;
+    private final BusyServers busy;
     private final List<Runnable> cures = new ArrayList<>();
     private long endsAt;
     private long quietUntil;
@@ -121,6 +124,7 @@ final class SimFaults {
         this.stops = new PlannedStops(cluster, chance);
         this.sick = new SickMachines(cluster, chance);
         this.sites = new SiteFaults(cluster, chance);
+        this.busy = new BusyServers(cluster, chance);
         this.remembers =
                 cluster.scenario().has(Kind.STORE_RESTORED)
                         || cluster.scenario().has(Kind.STORE_EMPTIED);
@@ -345,6 +349,7 @@ final class SimFaults {
             case UPGRADE_CANCELLED, ROLLING_CANCELLED -> ProcedureOperator.cancel(cluster);
             case KEY_FREED -> cluster.leader().ifPresent(this::freeKeyOf);
             case STORE_EMPTIED -> emptyStore();
+            case BUSY -> busy.begin().ifPresent(end -> cure(50_000, 70_000, end));
             case MACHINE_SICK -> sick.begin().ifPresent(heal -> cure(2_000, 70_000, heal));
             case SITE_FAILS -> failSiteOf(node);
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});

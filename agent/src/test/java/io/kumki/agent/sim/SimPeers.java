@@ -93,6 +93,7 @@ final class SimPeers implements Peers {
         return other == null
                         || !node.parts().scenario().has(SimFaults.Kind.KEY_FREED)
                                 && !node.parts().scenario().has(SimFaults.Kind.MACHINE_SICK)
+                                && !node.parts().scenario().has(SimFaults.Kind.BUSY)
                                 && !node.parts().scenario().has(SimFaults.Kind.SITE_FAILS)
                 ? () -> {}
                 : new SimProbe(node, other, clock, listener).start();

@@ -142,6 +142,11 @@ final class SimPostgres implements PostgresServer {
     }
 
     @Override
+    public void reconnect() {
+        node.replication().hurry();
+    }
+
+    @Override
     public Future<Boolean> follows(StandbyTarget target) {
         return Future.succeededFuture(
                 server.standbySignal()
@@ -290,7 +295,8 @@ final class SimPostgres implements PostgresServer {
             }
             server.skipArchive(false);
             server.begin(primary);
-            long duration = takes(primary ? 150 : 80, primary ? 1_500 : 800);
+            long duration =
+                    primary ? takes(150, 1_500) + server.workload().recoveryTime() : takes(80, 800);
             if (server.hangs()) {
                 world.trace(() -> node.name() + " server never starts");
             } else if (fails()) {
@@ -451,6 +457,7 @@ final class SimPostgres implements PostgresServer {
             return afterwards(takes(30, 400), () -> failed("pre_promote failed"));
         }
         server.askForPromotion();
+        long replay = server.backlog() + server.workload().replayTime();
         if (node.has(Lasting.PROMOTIONS_FAIL)) {
             if (chance.happens(0.5)) {
                 server.later(takes(10, 300), server::gone);
@@ -460,10 +467,10 @@ final class SimPostgres implements PostgresServer {
             server.later(chance.millis(10, 300), chance.happens(0.9) ? server::gone : () -> {});
             server.later(limit.toNanos() + chance.millis(500, 4_000), this::promoted);
         } else {
-            server.later(takes(30, 400) + server.backlog(), this::promoted);
+            server.later(takes(30, 400) + replay, this::promoted);
         }
         return until(
-                limit.toNanos() + server.backlog(),
+                limit.toNanos() + replay,
                 () -> {
                     if (server.life() != life) {
                         return failed("the server ended while being promoted");
@@ -603,7 +610,9 @@ final class SimPostgres implements PostgresServer {
     public Future<OperationResult> checkpoint() {
         int life = server.life();
         return afterwards(
-                takes(30, 600),
+                node.parts().scenario().has(SimFaults.Kind.BUSY)
+                        ? server.workload().checkpoint(chance.millis(1_000, 30_000))
+                        : takes(30, 600),
                 () -> {
                     if (server.life() != life || !server.runs(Phase.RUNNING) || server.diskFull()) {
                         return failed("the server ended, or there is no room");

@@ -32,6 +32,7 @@ final class SimServer {
     private final List<Runnable> changeListeners = new ArrayList<>();
 
     private final Sickness sickness;
+    private final Workload workload;
 
     private boolean data;
     private @Nullable SimServer staged;
@@ -82,6 +83,7 @@ final class SimServer {
         this.world = world;
         this.node = node;
         this.sickness = new Sickness(world, this);
+        this.workload = new Workload(world, this);
         this.branch = Branch.root(node.name());
     }
 
@@ -97,6 +99,10 @@ final class SimServer {
 
     Sickness sickness() {
         return sickness;
+    }
+
+    Workload workload() {
+        return workload;
     }
 
     boolean initialized() {
@@ -175,6 +181,7 @@ final class SimServer {
     void setSyncNames(String names) {
         world.trace(() -> name() + " synchronous_standby_names = " + names);
         syncNames = names;
+        workload.reload();
         node.commits().confirm();
     }
 
@@ -315,6 +322,7 @@ final class SimServer {
         demoted = !asPrimary && upstream == null && !backupLabel && (demoted || !standbySignal);
         standbySignal = !asPrimary;
         syncNames = asPrimary ? syncNames : "";
+        workload.serverStarts();
         gate &= asPrimary;
         heldOff = gate;
         recovered = end;
@@ -329,6 +337,7 @@ final class SimServer {
     /** A backend crashed: the same postmaster starts all its processes anew. */
     void beginAnew(long recovery) {
         life++;
+        workload.serverStarts();
         memoryTime = Observation.time(world.now());
         become(Phase.STARTING);
         later(recovery, this::accept);

@@ -100,6 +100,8 @@ final class Simulation {
         FAST_QUORUM,
         /** Machines that answer, but can't commit or have damaged WAL. */
         SICK,
+        /** Slow checkpoints, slow replay and slow crash recovery. */
+        BUSY,
         /** Whole sites die or are cut off, with {@code synchronous_mode: on}. */
         SITES,
         /** The same in quorum mode. */
@@ -110,7 +112,8 @@ final class Simulation {
         private Scenario of(Scenario drawn, long seed) {
             return switch (this) {
                 case PLAIN -> drawn;
-                case SICK -> drawn.withSickMachines(seed);
+                case SICK -> drawn.withSynchronous(SimFaults.Kind.MACHINE_SICK, seed);
+                case BUSY -> drawn.withSynchronous(SimFaults.Kind.BUSY, seed);
                 case SITES -> SiteFaults.scenario(drawn, "on", seed);
                 case SITES_QUORUM -> SiteFaults.scenario(drawn, "quorum", seed);
                 case FAST -> drawn.withFastFailover("on", seed);
@@ -185,7 +188,7 @@ final class Simulation {
                                         .multipliedBy(2)
                                         .plus(MOVED_WITHIN));
             }
-            if (mode == Mode.SICK && scenario.weights().size() == 1) {
+            if ((mode == Mode.SICK || mode == Mode.BUSY) && scenario.weights().size() == 1) {
                 cluster.invariants().flow().limitTo(SICKNESS_ENDS_WITHIN);
             }
             if (SiteFaults.areTheOnlyFaults(scenario)) {
@@ -210,6 +213,7 @@ final class Simulation {
                 if (mode == Mode.PAUSED
                         || mode == Mode.UNFENCED
                         || mode == Mode.SICK
+                        || mode == Mode.BUSY
                         || scenario.has(SimFaults.Kind.KEY_FREED)
                         || scenario.has(SimFaults.Kind.SITE_FAILS)
                         || mode == Mode.PITR

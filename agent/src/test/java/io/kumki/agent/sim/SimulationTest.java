@@ -45,6 +45,7 @@ class SimulationTest {
         "FAST, 100",
         "FAST_QUORUM, 100",
         "SICK, 150",
+        "BUSY, 90",
         "SITES, 100",
         "SITES_QUORUM, 100",
         "BULK, 10",

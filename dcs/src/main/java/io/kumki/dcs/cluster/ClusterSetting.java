@@ -38,6 +38,9 @@ public enum ClusterSetting {
     MAXIMUM_LAG_ON_FAILOVER(
             Count.from(0, 1_048_576),
             "a standby that is more bytes behind isn't promoted automatically"),
+    MAXIMUM_LAG_TIMEOUT(
+            new Timeout(0, 0),
+            "seconds without a leader after which the best standby is promoted although it lags more. **That loses commits.** 0: never"),
     MAXIMUM_LAG_ON_SYNCNODE(
             Count.from(Long.MIN_VALUE, -1),
             new Validation.From(-1),
@@ -86,7 +89,7 @@ public enum ClusterSetting {
             "master_start_timeout"),
     PRIMARY_STALL_TIMEOUT(
             new Timeout(0, 0),
-            "seconds that a running primary may be [unable to commit](../trouble/crashes.md#a-primary-that-cant-commit) before another member takes over; 0: at most 10 with `fast_failover`, otherwise `primary_start_timeout`"),
+            "seconds that a running or recovering primary may be [unable to commit](../trouble/crashes.md#a-primary-that-cant-commit) before another member takes over; 0: at most 10 with `fast_failover`, otherwise `primary_start_timeout`"),
     DEFAULT_STALL_TIMEOUT(
             new Timeout(0, 0),
             "takes the place of a missing `primary_stall_timeout` while fast failover is off"),

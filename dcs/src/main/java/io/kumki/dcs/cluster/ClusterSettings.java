@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param timing lease length, turn length, budget of one store operation; already adjusted to their
  *     rule
  * @param maximumLagOnFailover bytes; a member that lags more may not win an automatic election
+ * @param maximumLagTimeout how long that limit may keep the cluster without a leader; zero:
+ *     indefinitely
  * @param maxTimelinesHistory newest history entries kept; 0 keeps all
  * @param primaryStartTimeout how long a holder may need to come back after a crash; zero: fail over
  *     at once
@@ -29,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterSettings(
         Timing timing,
         long maximumLagOnFailover,
+        Duration maximumLagTimeout,
         long maximumLagOnSyncnode,
         int maxTimelinesHistory,
         Duration primaryStartTimeout,
@@ -151,6 +154,7 @@ public record ClusterSettings(
         return new ClusterSettings(
                 Timing.of(values),
                 ClusterSetting.MAXIMUM_LAG_ON_FAILOVER.number(values),
+                ClusterSetting.MAXIMUM_LAG_TIMEOUT.duration(values),
                 ClusterSetting.MAXIMUM_LAG_ON_SYNCNODE.number(values),
                 ClusterSetting.MAX_TIMELINES_HISTORY.count(values),
                 ClusterSetting.PRIMARY_START_TIMEOUT.duration(values),

@@ -50,7 +50,7 @@ public record Ranking(ClusterView cluster, ClusterSettings settings) {
      * @param vacantFor how long the leader key has been free
      */
     public Optional<Advantage> advantage(Standby rival, Standby standby, Duration vacantFor) {
-        if (hasLaterTimeline(rival, standby) && !isTooFarBehind(position(rival))) {
+        if (hasLaterTimeline(rival, standby) && !isBarredByLag(position(rival), vacantFor)) {
             return Optional.of(Advantage.LATER_TIMELINE);
         }
         int wal =
@@ -149,6 +149,12 @@ public record Ranking(ClusterView cluster, ClusterSettings settings) {
      */
     public boolean isTooFarBehind(Lsn position) {
         return !syncKeyDecides() && lag(cluster, position) > settings.maximumLagOnFailover();
+    }
+
+    /** Like {@link #isTooFarBehind}, until {@code maximum_lag_timeout} has passed. */
+    public boolean isBarredByLag(Lsn position, Duration vacantFor) {
+        Duration limit = settings.maximumLagTimeout();
+        return isTooFarBehind(position) && (limit.isZero() || vacantFor.compareTo(limit) < 0);
     }
 
     /** Whether {@code check_timeline} excludes a standby on this timeline. */

@@ -110,6 +110,10 @@ public final class LongVacancy {
                             + " can be sure to have every acknowledged commit. Start one of these. If"
                             + " all of them are lost: "
                             + FAILOVER;
+            case "election.lags-too-much" ->
+                    "Start the former leader. If it is lost: "
+                            + FAILOVER
+                            + ". With maximum_lag_timeout, that happens automatically";
             case "election.not-in-failsafe" ->
                     "Start "
                             + names(s.cluster().failsafe().orElseThrow().keySet())

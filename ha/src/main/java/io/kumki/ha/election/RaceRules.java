@@ -75,7 +75,7 @@ final class RaceRules {
         String reason =
                 "the leader key is free and no reachable member is better; local position "
                         + position(s);
-        return awaitsLastRecord(s)
+        return awaitsLastRecord(s) || Election.ranking(s).isTooFarBehind(position(s))
                 ? take(s, "election.wins", reason + ". Commits may be lost, because " + lacking(s))
                         .asWarning()
                 : take(s, "election.wins", reason);
@@ -142,15 +142,17 @@ final class RaceRules {
 
     private static Optional<Decision> lagsTooMuch(Situation s) {
         long lag = Ranking.lag(s.cluster(), position(s));
-        return Election.ranking(s).isTooFarBehind(position(s))
+        Duration left = s.settings().maximumLagTimeout().minus(Election.vacantFor(s));
+        return Election.ranking(s).isBarredByLag(position(s), Election.vacantFor(s))
                 ? abstains(
-                        s,
-                        "election.lags-too-much",
-                        "this member lags "
-                                + lag
-                                + " bytes, "
-                                + (lag - s.settings().maximumLagOnFailover())
-                                + " more than maximum_lag_on_failover")
+                                s,
+                                "election.lags-too-much",
+                                "this member lags "
+                                        + lag
+                                        + " bytes, "
+                                        + (lag - s.settings().maximumLagOnFailover())
+                                        + " more than maximum_lag_on_failover")
+                        .map(waits -> left.isPositive() ? waits.after(left) : waits)
                 : Optional.empty();
     }
 

@@ -4,7 +4,9 @@ import io.kumki.ha.election.CrashLoop;
 import io.kumki.ha.fencing.FencingRules;
 import io.kumki.ha.fencing.LeaseGapRules;
 import io.kumki.ha.model.LeaderMemory;
+import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Memory;
+import io.kumki.ha.model.ReplayPace;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.sync.FailedPromotions;
 import io.kumki.ha.sync.SyncTakeover;
@@ -29,6 +31,11 @@ public final class LeaderWatch {
                                         && (s.vacant() || s.memory().leader().wasVacant()))
                         .withLeaseGap(LeaseGapRules.refresh(s))
                         .withPromotions(FailedPromotions.refresh(s.withMemory(observed)));
+        if (s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary primary) {
+            known = known.withReplay(known.replay().look(primary, s.nowNanos()));
+        } else if (s.server().standby()) {
+            known = known.withReplay(ReplayPace.UNKNOWN);
+        }
         if (s.iHoldKey() && s.server().primary() && SyncTakeover.mayClaim(s)) {
             known = known.withLeadLapsed(false);
         } else if (leadLapses(s.withMemory(observed.withLeader(known)))) {

@@ -1,6 +1,7 @@
 package io.kumki.ha.lifecycle;
 
 import io.kumki.ha.leader.HandOverRules;
+import io.kumki.ha.leader.SlowRecovery;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Operation;
@@ -48,6 +49,14 @@ public final class OngoingRules {
                 return early;
             }
         }
+        boolean recovers =
+                ongoing.operation() instanceof Operation.StartPrimary start
+                        && start.afterCrash()
+                        && SlowRecovery.applies(s);
+        Optional<Decision> quicker = recovers ? SlowRecovery.handsOver(s) : Optional.empty();
+        if (quicker.isPresent()) {
+            return quicker;
+        }
         Decision underWay =
                 Decision.of(
                         "operation.under-way",
@@ -58,6 +67,8 @@ public final class OngoingRules {
                         s.memory());
         boolean asked = s.iHoldKey() && s.cluster().failover().present();
         return Optional.of(
-                asked || s.finishesStop() ? underWay.after(Duration.ofSeconds(1)) : underWay);
+                asked || recovers || s.finishesStop()
+                        ? underWay.after(Duration.ofSeconds(1))
+                        : underWay);
     }
 }

@@ -15,6 +15,7 @@ import io.kumki.ha.keys.Requests;
 import io.kumki.ha.leader.CrashRules;
 import io.kumki.ha.leader.FailedLeaderRules;
 import io.kumki.ha.leader.PromotionRules;
+import io.kumki.ha.leader.SlowRecovery;
 import io.kumki.ha.leader.StandbyLeaderRules;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
@@ -184,9 +185,13 @@ public final class RecoveryRules {
                 return staysDown.get();
             }
         }
-        Duration left = limit.minus(down);
+        return SlowRecovery.handsOver(known)
+                .orElseGet(() -> restarts(known, control, limit.minus(down)));
+    }
+
+    private static Decision restarts(Situation s, ControlData control, Duration left) {
         return retried(
-                known,
+                s,
                 "recovery.restarts-crashed-primary",
                 control.isShutDownPrimary()
                         ? "the primary was stopped cleanly, and this member holds the leader key"
@@ -194,7 +199,7 @@ public final class RecoveryRules {
                 new Operation.StartPrimary(
                         Durations.longer(left, MINIMUM_START),
                         !control.isShutDownPrimary(),
-                        memory.leader().wasVacant()));
+                        s.memory().leader().wasVacant()));
     }
 
     /**

@@ -2,6 +2,7 @@ package io.kumki.ha.lifecycle;
 
 import io.kumki.ha.election.LongVacancy;
 import io.kumki.ha.leader.FailedLeaderRules;
+import io.kumki.ha.leader.SlowRecovery;
 import io.kumki.ha.leader.StalledLeaderRules;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LocalServer;
@@ -14,6 +15,11 @@ import java.util.OptionalLong;
 
 /** The server's process is there but doesn't accept connections: it recovers, or it is stopping. */
 public final class StartingRules {
+
+    private static final Duration AGAIN = Duration.ofMillis(500);
+
+    /** No event shows that a postmaster has restarted its processes, and most do so quickly. */
+    private static final Duration AFTER_CRASH = Duration.ofMillis(200);
 
     private StartingRules() {}
 
@@ -42,6 +48,10 @@ public final class StartingRules {
                                 Optional.of(
                                         StalledLeaderRules.needsOperator(known, since(waited))));
             }
+            Optional<Decision> quicker = SlowRecovery.handsOver(known);
+            if (quicker.isPresent()) {
+                return quicker;
+            }
         }
         boolean follows = s.otherLeads() || s.iHoldKey() && s.followsRemote();
         if (follows && !s.paused() && !stopping) {
@@ -57,11 +67,16 @@ public final class StartingRules {
                                         ? "the server is shutting down"
                                         : "the server doesn't accept connections yet",
                                 memory)
-                        .after(Duration.ofMillis(500));
+                        .after(justCrashed(known) ? AFTER_CRASH : AGAIN);
         return Optional.of(s.vacant() ? LongVacancy.explained(s, waits) : waits);
     }
 
     private static String since(Duration waited) {
         return "the server hasn't come up for " + waited.toSeconds() + " s";
+    }
+
+    private static boolean justCrashed(Situation s) {
+        return s.memory().leader().crashedSinceNanos().stream()
+                .anyMatch(since -> s.since(since).toSeconds() < 2);
     }
 }

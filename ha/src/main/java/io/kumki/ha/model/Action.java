@@ -143,6 +143,12 @@ public sealed interface Action {
     /** Ends the sessions that the standby's replay waits for. */
     record UnblockReplay() implements Action {}
 
+    /** Makes the standby connect to its upstream now, instead of after its usual pause. */
+    record Reconnect() implements Action {}
+
+    /** Lets a primary that has shut down exit before it has archived all its WAL. */
+    record StopArchiver() implements Action {}
+
     record ReconcileSlots(List<SlotChange> changes) implements Action {
         public ReconcileSlots {
             changes = List.copyOf(changes);

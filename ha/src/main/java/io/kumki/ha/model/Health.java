@@ -2,6 +2,7 @@ package io.kumki.ha.model;
 
 import io.kumki.dcs.cluster.Volumes;
 import io.soabase.recordbuilder.core.RecordBuilder;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -12,18 +13,22 @@ import java.util.Optional;
  * @param ended the cause of the crash while the server is down; empty if none was found
  * @param stall why the running primary can't commit; a server that doesn't answer isn't shown here
  * @param damagedWal what the last attempt at a promotion has found
+ * @param redoBytes the WAL that a primary's crash recovery would replay
+ * @param archiveBacklog how long the oldest segment has waited for the archiver
  */
 @RecordBuilder
 public record Health(
         Volumes volumes,
         Optional<Cause> ended,
         Optional<Stall> stall,
-        Optional<DamagedWal> damagedWal)
+        Optional<DamagedWal> damagedWal,
+        long redoBytes,
+        Duration archiveBacklog)
         implements HealthBuilder.With {
 
-    /** Without a stall or damaged WAL. */
+    /** Without a stall, damaged WAL or any backlog. */
     public Health(Volumes volumes, Optional<Cause> ended) {
-        this(volumes, ended, Optional.empty(), Optional.empty());
+        this(volumes, ended, Optional.empty(), Optional.empty(), 0, Duration.ZERO);
     }
 
     /** Nothing is known. */

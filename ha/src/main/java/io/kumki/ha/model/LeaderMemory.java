@@ -26,6 +26,7 @@ import java.util.OptionalLong;
  * @param archiveChecked whether this leader has kept its standby off later timelines in the archive
  * @param wasVacant whether the leader key has been free since the server last answered
  * @param preparation the last switchover that had to wait
+ * @param replay how fast this primary's standbys replay
  */
 @RecordBuilder
 public record LeaderMemory(
@@ -41,7 +42,8 @@ public record LeaderMemory(
         PromotionTries promotions,
         boolean archiveChecked,
         boolean wasVacant,
-        Optional<Preparation> preparation)
+        Optional<Preparation> preparation,
+        ReplayPace replay)
         implements LeaderMemoryBuilder.With {
 
     static final LeaderMemory FRESH =
@@ -58,7 +60,8 @@ public record LeaderMemory(
                     PromotionTries.NONE,
                     false,
                     false,
-                    Optional.empty());
+                    Optional.empty(),
+                    ReplayPace.UNKNOWN);
 
     /**
      * The wait before a switchover.

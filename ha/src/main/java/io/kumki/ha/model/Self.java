@@ -26,6 +26,7 @@ import java.util.TreeMap;
  * @param cluster the arguments that name this cluster in a {@code kumkictl} command
  * @param site its zone or data centre
  * @param newcomer its data belonged to no cluster when the agent started
+ * @param citus it belongs to a Citus group
  */
 @RecordBuilder
 public record Self(
@@ -42,7 +43,8 @@ public record Self(
         Optional<String> namesake,
         String cluster,
         Optional<Site> site,
-        boolean newcomer)
+        boolean newcomer,
+        boolean citus)
         implements SelfBuilder.With {
 
     /** Why it must not be promoted, and why its primary must stop. */

@@ -13,15 +13,22 @@ import java.util.Optional;
  *
  * <ol>
  *   <li>The server shows the value.
- *   <li>Later it still does, the checkpointer is idle (so it has reloaded), and every sender's
- *       priority fits. The end of the WAL at that moment is the baseline. Every later commit waits
- *       as required.
+ *   <li>Later it still does, the checkpointer is or was idle (so it has reloaded), and every
+ *       sender's priority fits. The end of the WAL at that moment is the baseline. Every later
+ *       commit waits as required.
  *   <li>As many standbys as are demanded have everything up to the baseline: then it is settled.
  * </ol>
  *
  * @param inForce the value as the server shows it
  * @param server when the server was started; a restart resets the proof
+ * @param checkpointerKnows whether the checkpointer has made commits wait. It only needs to read
+ *     that the value isn't empty, so this outlasts a change from one list of names to another
  * @param baseline the end of the WAL when the value was in force everywhere
  * @param settled once true it stays so as long as the value does
  */
-public record SyncProof(String inForce, String server, Optional<Lsn> baseline, boolean settled) {}
+public record SyncProof(
+        String inForce,
+        String server,
+        boolean checkpointerKnows,
+        Optional<Lsn> baseline,
+        boolean settled) {}

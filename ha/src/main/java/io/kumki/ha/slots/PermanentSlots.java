@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /** Which of the configured permanent slots this server should have. */
-final class PermanentSlots {
+public final class PermanentSlots {
 
     private PermanentSlots() {}
 
@@ -45,7 +45,7 @@ final class PermanentSlots {
      * Logical ones. Only a server that streams all the way from the primary can have them: its own
      * physical slot there holds back the catalog rows they need.
      */
-    static SortedMap<String, PermanentSlot.Logical> logical(Situation s) {
+    public static SortedMap<String, PermanentSlot.Logical> logical(Situation s) {
         return s.self().tags().nofailover() || s.followsRemote() || withoutStream(s)
                 ? new TreeMap<>()
                 : configuredLogical(s);

@@ -14,7 +14,23 @@ public final class StandbyWatch {
 
     private static final Duration READERS_LIMIT = Duration.ofSeconds(2);
 
+    /** After this time, a standby that can't connect keeps PostgreSQL's slower pace. */
+    private static final Duration EAGER = Duration.ofSeconds(30);
+
     private StandbyWatch() {}
+
+    /** Whether the standby only pauses between two attempts, although its leader is back. */
+    public static boolean mayReconnect(Situation s) {
+        return s.otherLeads()
+                && s.cluster()
+                        .leaderMember()
+                        .filter(leader -> leader.status().running() && leader.status().primary())
+                        .isPresent()
+                && s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby
+                && standby.receiver().isEmpty()
+                && s.memory().rejoin().stalledSinceNanos().stream()
+                        .anyMatch(since -> s.since(since).compareTo(EAGER) < 0);
+    }
 
     /**
      * Whether the cluster waits for this standby's replay. PostgreSQL connects to a new or

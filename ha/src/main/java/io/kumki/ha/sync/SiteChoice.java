@@ -42,6 +42,11 @@ record SiteChoice(Site here, CrossSite value) {
         return site.filter(one -> one.equals(here) != value.confirmsRemotely()).isPresent();
     }
 
+    /** Whether a standby in one site can take the place of one in the other. */
+    boolean isAsGood(Optional<Site> site, Optional<Site> replaced) {
+        return site.equals(replaced) || prefers(site) && value != CrossSite.BALANCED;
+    }
+
     /**
      * The standbys that the sites ask for.
      *

@@ -87,10 +87,11 @@ public final class SyncChoice {
             Situation s, Answer.Primary primary, List<Candidate> connected, SyncDemand.Kind kind) {
         boolean votes = kind == SyncDemand.Kind.ANY;
         int count = s.settings().synchronousNodeCount();
+        List<Candidate> alive = withoutLostMachines(s, primary, connected);
         List<Candidate> eligible =
-                bestFirst(s, withoutLostMachines(s, primary, connected), connected);
+                bestFirst(s, ReplayChoice.withoutSlow(s, primary, alive), connected);
         List<String> names = new ArrayList<>();
-        Optional<Candidate> successor = votes ? Optional.empty() : successor(s, primary, eligible);
+        Optional<Candidate> successor = votes ? Optional.empty() : successor(s, primary, alive);
         if (successor.isPresent()) {
             // It joins the others, because an exchange would leave no standby to fail over to
             // meanwhile.
@@ -109,7 +110,22 @@ public final class SyncChoice {
                 names.add(candidate.member().name().value());
             }
         }
-        return SyncDemand.of(kind, count, names);
+        List<String> outgoing = votes ? List.of() : slowUntilReplaced(s, alive, names);
+        names.addAll(outgoing);
+        return SyncDemand.of(kind, count + outgoing.size(), names);
+    }
+
+    /** A slow successor is better than none, so it stays until the sync key has the chosen ones. */
+    private static List<String> slowUntilReplaced(
+            Situation s, List<Candidate> alive, List<String> chosen) {
+        SyncState key = s.cluster().sync();
+        boolean replaced = chosen.stream().map(MemberName::new).allMatch(key::namesStandby);
+        return answering(s, alive).stream()
+                .filter(one -> !replaced && ReplayChoice.isSlow(s, one) && !isSilent(s, one, alive))
+                .map(one -> one.member().name())
+                .filter(name -> key.namesStandby(name) && !chosen.contains(name.value()))
+                .map(MemberName::value)
+                .toList();
     }
 
     /**
@@ -125,7 +141,12 @@ public final class SyncChoice {
             SyncDemand.Kind kind) {
         List<Candidate> allowed =
                 eligible.stream().filter(one -> sites.allows(one.member().site())).toList();
-        List<Candidate> ranked = bestFirst(s, withoutLostMachines(s, primary, allowed), allowed);
+        List<Candidate> ranked =
+                bestFirst(
+                        s,
+                        ReplayChoice.withoutSlow(
+                                s, primary, withoutLostMachines(s, primary, allowed)),
+                        allowed);
         int count = s.settings().synchronousNodeCount();
         List<Member> chosen =
                 sites.choose(

@@ -34,6 +34,15 @@ public final class SyncPlan {
      */
     private static final Duration UNTIL_STREAMING = Duration.ofSeconds(1);
 
+    /** For a step that takes milliseconds, and needs no pause for its proof. */
+    private static final Duration QUICKLY = Duration.ofMillis(50);
+
+    /**
+     * After a restart, commits wait this long for the standbys to reconnect. Without an agent's
+     * help, a WAL receiver tries every 5 s.
+     */
+    private static final Duration RETURN = Duration.ofSeconds(6);
+
     private SyncPlan() {}
 
     /**
@@ -44,6 +53,17 @@ public final class SyncPlan {
     public record Next(Memory memory, Optional<Action> action, Optional<Duration> again) {}
 
     public static Next next(Situation s, Answer.Primary primary) {
+        Next next = step(s, primary);
+        // the checkpointer may read the empty value, even if no observation shows it
+        return next.action().equals(Optional.of(new Action.SetSyncNames(Optional.of(""))))
+                ? new Next(
+                        next.memory().inSync(SyncMemory::withSyncNamesUnknown),
+                        next.action(),
+                        next.again())
+                : next;
+    }
+
+    private static Next step(Situation s, Answer.Primary primary) {
         if (s.synchronousMode() == SynchronousMode.OFF) {
             return off(s);
         }
@@ -69,12 +89,36 @@ public final class SyncPlan {
         if (others || EtcdRollback.commitsInDoubt(s)) {
             return new Next(memory, Optional.of(claim(s)), Optional.of(AGAIN));
         }
-        SyncDemand wanted = SyncChoice.wanted(s.withMemory(memory), primary);
+        return toWanted(s.withMemory(memory), primary, inForce, justBegan(s, proof));
+    }
+
+    /** Whether this observation has set the baseline, which the standbys reach in a moment. */
+    private static boolean justBegan(Situation s, SyncProof proof) {
+        return proof.baseline().isPresent()
+                && !s.memory()
+                        .sync()
+                        .progress()
+                        .proof()
+                        .flatMap(SyncProof::baseline)
+                        .equals(proof.baseline());
+    }
+
+    private static Next toWanted(
+            Situation s, Answer.Primary primary, SyncDemand inForce, boolean newBaseline) {
+        Memory memory = s.memory();
+        SyncState stored = s.cluster().sync();
+        SyncSteps.Key current =
+                SyncSteps.Key.of(stored.syncQuorum(), SyncDemand.texts(stored.standbys()));
+        if (SyncSteps.backs(inForce, current) && awaitsReturn(s, primary, inForce)) {
+            return new Next(memory, Optional.empty(), Optional.of(AGAIN));
+        }
+        boolean inFlight = memory.sync().progress().unanswered().isPresent();
+        SyncDemand wanted = SyncChoice.wanted(s, primary);
         SyncSteps.Step step =
                 SyncSteps.next(
-                        SyncSteps.Key.of(stored.syncQuorum(), SyncDemand.texts(stored.standbys())),
+                        current,
                         inForce,
-                        proof.settled(),
+                        memory.sync().progress().proof().orElseThrow().settled(),
                         wanted,
                         kept -> namesRemote(s, kept) || !namesRemote(s, wanted.names()));
         if (inFlight && step instanceof SyncSteps.Step.Demand) {
@@ -96,16 +140,64 @@ public final class SyncPlan {
                             Optional.of(
                                     new Action.SetSyncNames(
                                             Optional.of(SyncStandbys.setting(s, demand)))),
-                            Optional.of(AGAIN));
-            case SyncSteps.Step.Settle() -> new Next(memory, Optional.empty(), Optional.of(AGAIN));
+                            Optional.of(QUICKLY));
+            case SyncSteps.Step.Settle() ->
+                    new Next(memory, Optional.empty(), Optional.of(newBaseline ? QUICKLY : AGAIN));
             case SyncSteps.Step.Done() ->
                     new Next(
                             memory,
                             asWritten(primary, SyncStandbys.setting(s, wanted)),
-                            Optional.of(UNTIL_STREAMING)
-                                    .filter(_ ->
-                                            awaitsSuccessor(s, primary) || awaitsPreferred(s)));
+                            nextLook(s, primary));
         };
+    }
+
+    private static Optional<Duration> nextLook(Situation s, Answer.Primary primary) {
+        if (awaitsSuccessor(s, primary)) {
+            return Optional.of(justCameUp(s) ? AGAIN.dividedBy(2) : UNTIL_STREAMING);
+        }
+        return Optional.of(UNTIL_STREAMING)
+                .filter(_ -> awaitsPreferred(s) || ReplayChoice.watches(s, primary));
+    }
+
+    private static boolean justCameUp(Situation s) {
+        return s.memory().leader().downSeenNanos().stream()
+                .anyMatch(down -> s.since(down).compareTo(RETURN) < 0);
+    }
+
+    /** Whether a restart of the primary has disconnected a healthy synchronous standby. */
+    private static boolean awaitsReturn(Situation s, Answer.Primary primary, SyncDemand inForce) {
+        return justCameUp(s)
+                && !inForce.wildcard()
+                && s.cluster().members().values().stream()
+                        .filter(member -> inForce.names(member.name()))
+                        .filter(member -> member.status().running() && !member.tags().nosync())
+                        .filter(member -> !s.machines().silent().contains(member.name()))
+                        .anyMatch(member -> !SyncStandbys.isConnected(s, member, primary));
+    }
+
+    /**
+     * Explains a change that PostgreSQL delays. It begins or ceases to wait for standbys only while
+     * its checkpointer is idle.
+     */
+    public static Optional<String> waitForCheckpoint(Situation s) {
+        if (s.synchronousMode() == SynchronousMode.OFF
+                || !(s.server().answer().orElse(null) instanceof Answer.Primary primary)
+                || primary.info().sync().checkpointerIdle()) {
+            return Optional.empty();
+        }
+        if (primary.info().sync().inForce().isEmpty()) {
+            return Optional.of("commits wait for a lost standby until the running checkpoint ends")
+                    .filter(_ -> primary.info().sync().commitsWait());
+        }
+        return Optional.of("commits may not wait for a standby until the running checkpoint ends")
+                .filter(_ -> s.cluster().sync().standbys().isEmpty())
+                .filter(_ ->
+                        s.memory()
+                                .sync()
+                                .progress()
+                                .proof()
+                                .filter(SyncProof::checkpointerKnows)
+                                .isEmpty());
     }
 
     private static boolean namesRemote(Situation s, SortedSet<String> names) {

@@ -15,15 +15,21 @@ final class SyncProver {
         String server = primary.info().postmasterStartTime();
         SyncProof last = before.orElse(null);
         if (last == null || !last.inForce().equals(inForce) || !last.server().equals(server)) {
-            return new SyncProof(inForce, server, Optional.empty(), false);
+            boolean carried =
+                    last != null
+                            && last.server().equals(server)
+                            && last.checkpointerKnows()
+                            && !inForce.isEmpty();
+            return new SyncProof(inForce, server, carried, Optional.empty(), false);
         }
         if (last.settled()) {
             return last;
         }
         Optional<Lsn> baseline = last.baseline();
-        boolean everywhere =
-                primary.info().sync().checkpointerIdle()
-                        && SyncStandbys.knownToSenders(demand, primary);
+        boolean known =
+                last.checkpointerKnows()
+                        || !inForce.isEmpty() && primary.info().sync().checkpointerIdle();
+        boolean everywhere = known && SyncStandbys.knownToSenders(demand, primary);
         if (baseline.isEmpty() && everywhere) {
             baseline = Optional.of(primary.flushedLsn());
         }
@@ -31,6 +37,6 @@ final class SyncProver {
                 demand.count() > 0
                         && baseline.isPresent()
                         && SyncStandbys.having(demand, baseline.get(), primary) >= demand.count();
-        return new SyncProof(inForce, server, baseline, settled);
+        return new SyncProof(inForce, server, known, baseline, settled);
     }
 }

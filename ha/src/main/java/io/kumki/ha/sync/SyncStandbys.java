@@ -186,6 +186,10 @@ public final class SyncStandbys {
         return ApplicationNames.same(name, other);
     }
 
+    static boolean isConnected(Situation s, Member member, Answer.Primary primary) {
+        return sender(s, member, primary).isPresent();
+    }
+
     private static Optional<Sender> sender(Situation s, Member member, Answer.Primary primary) {
         List<Sender> named = named(primary, member.name());
         return named.size() == 1

@@ -266,6 +266,22 @@ public final class ElectionRows {
                                 .answers(standbyAnswer(899, false)),
                         "election.lags-too-much"),
                 row(
+                        "lags, within maximum_lag_timeout",
+                        race().set("maximum_lag_on_failover", 100)
+                                .set("maximum_lag_timeout", 20)
+                                .vacantFor(ofSeconds(19))
+                                .answers(standbyAnswer(899, false))
+                                .heardNobody(),
+                        "election.lags-too-much"),
+                row(
+                        "lags, after maximum_lag_timeout",
+                        race().set("maximum_lag_on_failover", 100)
+                                .set("maximum_lag_timeout", 20)
+                                .vacantFor(ofSeconds(20))
+                                .answers(standbyAnswer(899, false))
+                                .heardNobody(),
+                        "election.wins"),
+                row(
                         "lags, and every acknowledged commit waited for it",
                         race().set("maximum_lag_on_failover", 100)
                                 .set("synchronous_mode", true)

@@ -188,6 +188,7 @@ class StrictGateTest {
                 new SyncProof(
                         demand,
                         primary.info().postmasterStartTime(),
+                        true,
                         Optional.of(new Lsn(1000)),
                         settled);
         return strict(leader())

@@ -149,6 +149,7 @@ class SyncSafetyTest {
                 new SyncProof(
                         sync.inForce(),
                         primary.info().postmasterStartTime(),
+                        true,
                         Optional.of(primary.flushedLsn()),
                         true);
         return s.withMemory(

@@ -6,10 +6,12 @@ import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.Volumes;
 import io.kumki.dcs.json.MemberJson;
 import io.kumki.restapi.BackupStatus;
+import io.kumki.restapi.Delays;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeSnapshot.Wal;
 import io.kumki.restapi.Versions;
 import io.kumki.restapi.probes.Probes;
+import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -194,6 +196,26 @@ public final class StatusDocument {
         if (!condition.primaries().isEmpty()) {
             document.put("multiple_primaries", condition.primaries());
         }
+        putDelays(document, condition.delays());
+    }
+
+    private static void putDelays(Map<String, @Nullable Object> document, Delays delays) {
+        if (delays.archiveBacklog().toSeconds() > 0) {
+            document.put("archive_backlog_seconds", delays.archiveBacklog().toSeconds());
+        }
+        delays.forCheckpoint().ifPresent(why -> document.put("waits_for_checkpoint", why));
+        if (!delays.estimates().isEmpty()) {
+            document.put("estimated_seconds", seconds(delays.estimates()));
+        }
+        if (!delays.replay().isEmpty()) {
+            document.put("replay_seconds", seconds(delays.replay()));
+        }
+    }
+
+    private static Map<String, Double> seconds(Map<String, Duration> times) {
+        Map<String, Double> seconds = new TreeMap<>();
+        times.forEach((name, time) -> seconds.put(name, Delays.seconds(time)));
+        return seconds;
     }
 
     private static Map<String, Object> stall(NodeSnapshot.Stall stall) {

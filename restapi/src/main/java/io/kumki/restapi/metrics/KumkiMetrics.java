@@ -3,6 +3,7 @@ package io.kumki.restapi.metrics;
 import io.kumki.dcs.cluster.Volumes;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.CitusStatus;
+import io.kumki.restapi.Delays;
 import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.LoopMetrics;
 import io.kumki.restapi.NodeSnapshot;
@@ -138,6 +139,20 @@ final class KumkiMetrics {
                 "kumki_archiver_stuck",
                 "1 if the primary's archiver is stuck on a WAL segment",
                 condition.volumes().archiverStuck().isPresent() ? 1 : 0);
+        meters.gauge(
+                "kumki_archive_backlog_seconds",
+                "How long the oldest WAL segment has waited for the archiver",
+                condition.delays().archiveBacklog().toSeconds());
+        condition
+                .delays()
+                .estimates()
+                .forEach((event, time) ->
+                        meters.gauge(
+                                "kumki_estimated_pause_seconds",
+                                "How long this event would stop writes now",
+                                Delays.seconds(time),
+                                "event",
+                                event));
         condition.volumes().data().ifPresent(volume -> volume(volume, "volume", "data"));
         condition.volumes().wal().ifPresent(volume -> volume(volume, "volume", "wal"));
     }

@@ -31,6 +31,7 @@ export function renderVerdict(verdict) {
   fill($("notes-list"), notes, () => notes.map(findingLine));
   $("notes").hidden = notes.length === 0;
   text($("notes-count"), notes.length === 1 ? "1 note" : `${notes.length} notes`);
+  renderEstimates(verdict?.estimated_seconds);
   renderBackups(verdict);
   renderChanges(verdict?.leader_changes);
 }
@@ -45,6 +46,12 @@ function findingLine({ severity, check, problem, remedy, effects }) {
   return el("li", {},
     el("span", { class: `chip ${SEVERITIES[severity] ?? ""}` }, planned ? "planned" : `${severity}: ${check}`),
     el("span", {}, problem, el("span", { class: "quiet remedy" }, remedy)));
+}
+
+function renderEstimates(seconds) {
+  for (const [id, event] of [["failover-time", "failover"], ["recovery-time", "crash_recovery"]]) {
+    text($(id), seconds?.[event] === undefined ? "unknown" : `about ${Math.max(1, Math.round(seconds[event]))} s`);
+  }
 }
 
 function renderBackups(verdict) {

@@ -3,6 +3,7 @@ package io.kumki.restapi.metrics;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.restapi.Delays;
 import io.kumki.restapi.FakeNode;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.Nodes;
@@ -113,7 +114,8 @@ class MetricsTest {
                                         Optional.empty(),
                                         Optional.empty(),
                                         Optional.empty(),
-                                        Optional.empty()));
+                                        Optional.empty(),
+                                        Delays.NONE));
         assertThat(write(node).lines())
                 .contains(
                         "kumki_multiple_primaries{name=\"n1\",scope=\"demo\"} 2.0",
@@ -215,7 +217,8 @@ class MetricsTest {
                                             Optional.empty(),
                                             Optional.empty(),
                                             Optional.empty(),
-                                            Optional.empty()));
+                                            Optional.empty(),
+                                            Delays.NONE));
             assertThat(api.get("/metrics").body())
                     .containsPattern("kumki_archiver_stuck\\{.*} 1.0");
             assertThat(api.get("/patroni").body())

@@ -7,6 +7,7 @@ import io.kumki.common.tls.CertificateReport;
 import io.kumki.common.tls.CertificateUse;
 import io.kumki.dcs.cluster.Volumes;
 import io.kumki.restapi.BackupStatus;
+import io.kumki.restapi.Delays;
 import io.kumki.restapi.DumpStatus;
 import io.kumki.restapi.FakeNode;
 import io.kumki.restapi.NodeSnapshot;
@@ -160,7 +161,8 @@ class MonitoringDocumentsTest {
                                         Optional.empty(),
                                         Optional.empty(),
                                         Optional.empty(),
-                                        Optional.empty()));
+                                        Optional.empty(),
+                                        Delays.NONE));
         FakeNode node = new FakeNode();
         node.snapshot = full;
         node.dumps =

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.restapi.Delays;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.Nodes;
 import io.kumki.restapi.server.Api;
@@ -99,7 +100,8 @@ class HealthcheckTest {
                                 Optional.empty(),
                                 Optional.empty(),
                                 Optional.empty(),
-                                Optional.empty()));
+                                Optional.empty(),
+                                Delays.NONE));
     }
 
     private static Result check(Api api, String what) {

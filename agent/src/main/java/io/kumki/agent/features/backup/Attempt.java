@@ -29,6 +29,9 @@ final class Attempt {
 
         record OnlyWatch() implements Order {}
 
+        /** Just after a promotion, when it is too early to judge the archive. */
+        record OnlyRead() implements Order {}
+
         /** A backup that an operator has requested. */
         record Take(BackupType type) implements Order {}
     }
@@ -84,15 +87,17 @@ final class Attempt {
                 return new Outcome.Elsewhere();
             }
             JsonNode stanza = tool.info();
-            Optional<BackupType> due =
-                    Schedule.due(duty.settings(), read(stanza), clock.instant(), duty.timeline());
-            if (due.isEmpty() && !(order instanceof Order.Take) && duty.leads() && hasGap(stanza)) {
+            Optional<BackupType> due = Schedule.due(duty.settings(), read(stanza), clock.instant());
+            boolean judges =
+                    order instanceof Order.TakeWhatIsDue || order instanceof Order.OnlyWatch;
+            if (due.isEmpty() && judges && duty.leads() && needsNewStart(stanza)) {
                 return take(BackupType.DIFF, stanza);
             }
             return switch (order) {
                 case Order.Take(BackupType type) -> take(type, stanza);
                 case Order.TakeWhatIsDue() ->
                         due.isPresent() ? take(due.get(), stanza) : new Outcome.NothingDue();
+                case Order.OnlyRead() -> new Outcome.NothingDue();
                 case Order.OnlyWatch() ->
                         due.isPresent() ? new Outcome.Elsewhere() : new Outcome.NothingDue();
             };
@@ -117,8 +122,13 @@ final class Attempt {
         return gap;
     }
 
-    private boolean hasGap(JsonNode stanza) throws IOException {
-        gap = ArchiveGap.find(tool, stanza, newest.orElseThrow().label());
+    /** Whether the newest backup and the archive don't lead to the present data. */
+    private boolean needsNewStart(JsonNode stanza) throws IOException {
+        String label = newest.orElseThrow().label();
+        if (!ArchiveGap.precedesFailoversOnly(tool, stanza, label, duty.timeline())) {
+            return true;
+        }
+        gap = ArchiveGap.find(tool, stanza, label, duty.timeline());
         gap.ifPresent(segment ->
                 LOG.atError()
                         .addKeyValue("segment", segment)

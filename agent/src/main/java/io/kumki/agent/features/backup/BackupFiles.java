@@ -59,6 +59,12 @@ public record BackupFiles(PgBackRest tool, JsonNode stanza, String label, int re
         return ArchiveGap.after(tool, stanza, entry());
     }
 
+    /** Whether only failovers lie between the backup and this timeline, and left no gap. */
+    public boolean leadsTo(int timeline) throws IOException {
+        return ArchiveGap.precedesFailoversOnly(tool, stanza, label, timeline)
+                && ArchiveGap.find(tool, stanza, label, timeline).isEmpty();
+    }
+
     /** Like {@link #missing}, without the WAL. It needs no local data directory. */
     public Optional<String> missingFile() throws IOException {
         Map<String, long[]> listings = new LinkedHashMap<>(Map.of(label, listing(label)));

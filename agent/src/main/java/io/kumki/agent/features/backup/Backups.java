@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.common.background.Background;
 import io.kumki.ha.model.Situation;
+import io.kumki.ha.sync.PromotionCheckpoint;
 import io.kumki.health.Finding;
 import io.kumki.restapi.BackupControl;
 import io.kumki.restapi.BackupStatus;
@@ -43,6 +44,7 @@ public final class Backups implements BackupControl {
     private final LoopClock clock;
     private final BackupRequests requests;
     private final VerificationControl verifications;
+    private final ArchiveCompletion completion;
     private final Semaphore queries = new Semaphore(MAX_QUERIES);
     private volatile Optional<BackupStatus> published = Optional.empty();
 
@@ -50,6 +52,7 @@ public final class Backups implements BackupControl {
     private final Timetable timetable = new Timetable();
     private @Nullable Duty duty;
     private @Nullable Attempt attempt;
+    private boolean postponed;
     private Optional<Request> request = Optional.empty();
     private Optional<Stored> newest = Optional.empty();
 
@@ -58,7 +61,9 @@ public final class Backups implements BackupControl {
             Supplier<Optional<BackupSettings>> settings,
             Supplier<PostgresConfig> postgres,
             LoopClock clock,
-            VerificationControl verifications) {
+            VerificationControl verifications,
+            ArchiveCompletion completion) {
+        this.completion = completion;
         this.verifications = verifications;
         this.settings = settings;
         this.postgres = postgres;
@@ -83,8 +88,17 @@ public final class Backups implements BackupControl {
         }
         if (now.isPresent()) {
             adopt(now.get());
+            // a backup's checkpoint would delay the protection of commits, and the gap may close
+            boolean early =
+                    now.get().leads() && (PromotionCheckpoint.isDue(s) || completion.isUnderWay());
             if (attempt == null) {
-                timetable.next(now.get(), s.nowNanos()).ifPresent(order -> begin(now.get(), order));
+                if (postponed && !early) {
+                    timetable.hurry();
+                }
+                postponed = early;
+                timetable
+                        .next(now.get(), s.nowNanos())
+                        .ifPresent(order -> begin(now.get(), early ? new Order.OnlyRead() : order));
             }
         }
         published = wanted.map(_ -> currentStatus());

@@ -85,12 +85,19 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
                             + " and has pages with wrong checksums; see pgbackrest info --set="
                             + newest.get().label());
         }
-        if (newest.get().timeline() != timeline) {
+        if (!ArchiveGap.precedesFailoversOnly(tool, stanza, newest.get().label(), timeline)) {
             return new Finding(
                     Check.NEWEST_BACKUP,
                     false,
                     text
                             + " on another timeline, so the archive may have a gap until the next backup is complete");
+        }
+        Optional<String> gap = ArchiveGap.find(tool, stanza, newest.get().label(), timeline);
+        if (gap.isPresent()) {
+            return new Finding(
+                    Check.NEWEST_BACKUP,
+                    false,
+                    text + ", and the archive lacks the later WAL segment " + gap.get());
         }
         return Schedule.due(tool.settings(), backups, status.time().minus(GRACE))
                 .map(type ->

@@ -29,18 +29,6 @@ final class Schedule {
                 : Optional.of(BackupType.DIFF);
     }
 
-    /**
-     * A new timeline also makes a backup due: a lost primary may not have archived its last WAL.
-     */
-    static Optional<BackupType> due(
-            BackupSettings settings, List<Stored> backups, Instant now, int timeline) {
-        return due(settings, backups, now)
-                .or(() ->
-                        newest(backups)
-                                .filter(backup -> backup.timeline() != timeline)
-                                .map(_ -> BackupType.DIFF));
-    }
-
     static Optional<Stored> newest(List<Stored> backups) {
         return backups.stream().max(Comparator.comparing(Stored::ended));
     }

@@ -1,6 +1,7 @@
 package io.kumki.agent.features.kubernetes;
 
 import io.kumki.agent.config.SliceSettings;
+import io.kumki.agent.names.HostNames;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.cluster.Site;
@@ -107,7 +108,7 @@ final class SliceApi {
     private Future<Reply> send(HttpMethod method, String tail, Buffer body) {
         Future<Reply> answer =
                 vertx.executeBlocking(() -> request(method, tail), false)
-                        .compose(client::request)
+                        .compose(options -> HostNames.open(vertx, client, options))
                         .compose(request ->
                                 request.send(body)
                                         .compose(response ->

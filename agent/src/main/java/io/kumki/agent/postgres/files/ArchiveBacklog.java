@@ -87,16 +87,50 @@ public final class ArchiveBacklog {
         }
     }
 
-    /** The file or its copy; empty if both are gone. */
+    /**
+     * Copies what the stopped server still had to archive into a backlog in another directory, for
+     * the time of a rewind.
+     *
+     * @return false if that volume lacks the room
+     */
+    public boolean copyTo(Path directory) throws IOException {
+        List<String> names =
+                ofServer().stream().filter(name -> Files.exists(wal.resolve(name))).toList();
+        long bytes = names.stream().mapToLong(name -> wal.resolve(name).toFile().length()).sum();
+        // the rewind needs room too, and the copies may have to be copied back
+        if (Stream.of(directory, wal)
+                .anyMatch(place -> place.toFile().getUsableSpace() < 2 * bytes + RESERVED_BYTES)) {
+            return false;
+        }
+        Files.createDirectories(directory.resolve(STATUS));
+        for (String name : names) {
+            Path part =
+                    Files.copy(
+                            wal.resolve(name),
+                            directory.resolve(KumkiFile.PART.text()),
+                            StandardCopyOption.REPLACE_EXISTING);
+            AtomicFiles.flush(part);
+            AtomicFiles.renameWithoutFlush(part, directory.resolve(name));
+            Files.write(marker(directory, name), new byte[0]);
+        }
+        AtomicFiles.flush(directory);
+        AtomicFiles.flush(directory.resolve(STATUS));
+        return true;
+    }
+
+    /** The copy or the file; empty if both are gone. A rewind may have replaced the file. */
     public Optional<Path> find(String name) {
-        return Stream.of(wal.resolve(name), backlog.resolve(name))
+        return Stream.of(backlog.resolve(name), wal.resolve(name))
                 .filter(Files::exists)
                 .findFirst();
     }
 
-    /** Whether the file has been archived in another way. */
+    /**
+     * Whether the file has been archived in another way. After a rewind, the mark may be the
+     * source's, which says nothing about the archive. So it doesn't count for a copy.
+     */
     public boolean isDone(String name) {
-        return Files.exists(done(name));
+        return Files.exists(done(name)) && Files.notExists(backlog.resolve(name));
     }
 
     public void remove(String name) throws IOException {
@@ -113,8 +147,11 @@ public final class ArchiveBacklog {
      */
     public void putBack() throws IOException {
         for (String name : pending()) {
-            if (Files.notExists(wal.resolve(name)) && Files.exists(backlog.resolve(name))) {
+            if (Files.exists(backlog.resolve(name))) {
                 Files.write(marker(wal, name), new byte[0]);
+                Files.deleteIfExists(done(name));
+            }
+            if (Files.notExists(wal.resolve(name)) && Files.exists(backlog.resolve(name))) {
                 AtomicFiles.rename(backlog.resolve(name), wal.resolve(name));
                 AtomicFiles.flush(wal.resolve(STATUS));
             }

@@ -82,6 +82,11 @@ public record ControlFile(SortedMap<String, String> values) {
         return lsn("Latest checkpoint location");
     }
 
+    /** Where a crash recovery begins. */
+    public Lsn redoLsn() {
+        return lsn("Latest checkpoint's REDO location");
+    }
+
     public Lsn minRecoveryEnd() {
         return lsn("Minimum recovery ending location");
     }

@@ -115,6 +115,11 @@ public enum KumkiFile {
             Place.OUTSIDE,
             "WAL that a former primary hasn't archived yet.",
             "no. The archive would have a gap"),
+    INHERITED(
+            "kumki_inherited",
+            Place.OUTSIDE,
+            "A segment of the former primary that its successor is archiving.",
+            "yes"),
     FETCH_STATE(
             "KUMKI_FETCH.*",
             Place.OUTSIDE,
@@ -133,7 +138,7 @@ public enum KumkiFile {
     OWN_FILES(
             ".kumki-own",
             Place.BESIDE,
-            "This member's keys, certificates and logs, during a rewind or a copy. If it can't be created here, it is beside the `pgpass` file.",
+            "This member's keys, certificates, logs and unarchived WAL, during a rewind or a copy. If it can't be created here, it is beside the `pgpass` file.",
             "no"),
     KEPT_DATA(
             ".kumki-old",

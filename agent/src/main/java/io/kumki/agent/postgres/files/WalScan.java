@@ -191,20 +191,16 @@ public final class WalScan implements AutoCloseable {
         pageAddress = address;
     }
 
-    /**
-     * The newest timeline that had begun by then, because its first segment starts with a copy of
-     * the older WAL.
-     */
     private Path fileOfSegment() {
         long size = source.segmentBytes();
-        int timeline = source.timeline();
-        for (TimelineHistory.Entry ended : source.history().reversed()) {
-            if (ended.switchLsn().bytes() / size > segment) {
-                timeline = ended.timeline();
-            }
-        }
         return source.directory()
-                .resolve(WalSegment.at(timeline, new Lsn(segment * size), size).name());
+                .resolve(
+                        WalSegment.along(
+                                        source.history(),
+                                        source.timeline(),
+                                        new Lsn(segment * size),
+                                        size)
+                                .name());
     }
 
     @Override

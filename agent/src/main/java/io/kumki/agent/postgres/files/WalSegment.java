@@ -1,6 +1,8 @@
 package io.kumki.agent.postgres.files;
 
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.TimelineHistory;
+import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -36,6 +38,25 @@ public record WalSegment(int timeline, long high, long low) {
                 timeline,
                 position.bytes() >>> 32,
                 (position.bytes() & 0xFFFF_FFFFL) / segmentBytes);
+    }
+
+    /**
+     * The segment that a recovery to a timeline reads for a position. A timeline's first segment
+     * repeats the end of the one before it.
+     *
+     * @param history the timelines before {@code timeline}
+     */
+    public static WalSegment along(
+            List<TimelineHistory.Entry> history, int timeline, Lsn position, long segmentBytes) {
+        int found =
+                history.stream()
+                        .filter(ended ->
+                                ended.switchLsn().bytes() / segmentBytes
+                                        > position.bytes() / segmentBytes)
+                        .mapToInt(TimelineHistory.Entry::timeline)
+                        .findFirst()
+                        .orElse(timeline);
+        return at(found, position, segmentBytes);
     }
 
     public static String historyName(int timeline) {

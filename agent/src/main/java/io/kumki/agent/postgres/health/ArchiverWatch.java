@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.regex.Matcher;
@@ -16,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects a stuck archiver: the oldest segment that waits for it stays the same. A backlog that
- * moves doesn't count.
+ * Detects a stuck archiver: the oldest segment that waits for it stays the same. Of a backlog that
+ * moves, it reports the age.
  */
 final class ArchiverWatch {
 
@@ -34,7 +35,11 @@ final class ArchiverWatch {
 
     private static final Pattern READY = Pattern.compile("(" + WalSegment.PATTERN + ")\\.ready");
 
-    private record Seen(Optional<String> oldest, long firstNanos, long lastNanos) {}
+    private record Seen(
+            Optional<String> oldest,
+            long firstNanos,
+            long lastNanos,
+            Optional<Instant> readySince) {}
 
     private volatile @Nullable Seen seen;
     private volatile long warnedNanos;
@@ -53,7 +58,14 @@ final class ArchiverWatch {
                         before != null && before.oldest().equals(oldest)
                                 ? before.firstNanos()
                                 : nowNanos,
-                        nowNanos);
+                        nowNanos,
+                        oldest.map(name ->
+                                        walDirectory
+                                                .resolve("archive_status/" + name + ".ready")
+                                                .toFile()
+                                                .lastModified())
+                                .filter(millis -> millis > 0)
+                                .map(Instant::ofEpochMilli));
         Optional<String> stuck = stuckOn();
         if (stuck.isPresent()
                 && (wasStuck.isEmpty() || nowNanos - warnedNanos >= REMINDER.toNanos())) {
@@ -78,6 +90,15 @@ final class ArchiverWatch {
         return last != null && last.lastNanos() - last.firstNanos() >= STUCK_AFTER.toNanos()
                 ? last.oldest()
                 : Optional.empty();
+    }
+
+    /** How long the oldest segment has waited. Doesn't block. */
+    Duration backlog(Instant now) {
+        return Optional.ofNullable(seen)
+                .flatMap(Seen::readySince)
+                .map(since -> Duration.between(since, now))
+                .filter(Duration::isPositive)
+                .orElse(Duration.ZERO);
     }
 
     private static Optional<String> oldestReady(Path directory) {

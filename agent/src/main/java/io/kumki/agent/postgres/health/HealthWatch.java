@@ -60,14 +60,16 @@ public final class HealthWatch {
             archiver.reset();
         }
         return server.withHealth(
-                new Health(volumes.look().withArchiverStuck(archiver.stuckOn()), cause(server)));
+                new Health(volumes.look().withArchiverStuck(archiver.stuckOn()), cause(server))
+                        .withArchiveBacklog(archiver.backlog(wall.instant()))
+                        .withRedoBytes(new RedoSize(installation).of(server)));
     }
 
     /** Adds the last known facts, and does nothing that could block. */
     public LocalServer remembered(LocalServer server) {
         return server.withHealth(
-                new Health(
-                        volumes.last().withArchiverStuck(archiver.stuckOn()), last.get().cause()));
+                new Health(volumes.last().withArchiverStuck(archiver.stuckOn()), last.get().cause())
+                        .withArchiveBacklog(archiver.backlog(wall.instant())));
     }
 
     /**

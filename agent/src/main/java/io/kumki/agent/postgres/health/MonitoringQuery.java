@@ -101,14 +101,16 @@ public final class MonitoringQuery {
                   CASE WHEN r.recovery THEN current_setting('primary_conninfo') END AS set_conninfo,
                   CASE WHEN r.recovery THEN current_setting('primary_slot_name') END AS set_slot,
                   current_setting('synchronous_standby_names') AS sync_names,
-                  CASE WHEN NOT r.recovery AND current_setting('synchronous_standby_names') <> '' THEN
+                  CASE WHEN NOT r.recovery THEN
                     (SELECT wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay') FROM activity
                      WHERE backend_type = 'checkpointer') END AS checkpointer_idle,
-                  CASE WHEN NOT r.recovery AND current_setting('synchronous_standby_names') <> '' THEN
+                  CASE WHEN NOT r.recovery THEN
                     EXISTS (SELECT FROM activity WHERE wait_event = 'SyncRep') END AS commits_wait,
                   (SELECT (extract(epoch FROM clock_timestamp() - min(xact_start)) * 1000)::bigint
                    FROM activity WHERE %5$s) AS oldest_transaction,
-                  w.status AS receiver_status,
+                  CASE WHEN NOT r.recovery THEN (SELECT pid FROM activity WHERE backend_type = 'checkpointer')
+                         WHEN w.status = 'streaming' THEN w.pid END AS watched_pid,
+                    w.status AS receiver_status,
                   CASE WHEN w.latest_end_lsn IS NOT NULL THEN w.received_tli END AS receiver_timeline,
                   pg_wal_lsn_diff(w.%2$s, '0/0') AS receiver_written,
                   pg_wal_lsn_diff(w.latest_end_lsn, '0/0') AS receiver_end,
@@ -138,17 +140,20 @@ public final class MonitoringQuery {
      * @param setSlot {@code primary_slot_name} in force
      * @param receiverConninfo the WAL receiver's connection string, empty if none runs
      * @param clockAhead how far this machine's clock is ahead of the sender's; empty if unknown
+     * @param watchedPid a primary's checkpointer, or a WAL receiver that streams; 0 without one
      */
     public record Reading(
             Answer answer,
             String setConninfo,
             String setSlot,
             Optional<String> receiverConninfo,
-            Optional<Duration> clockAhead) {
+            Optional<Duration> clockAhead,
+            long watchedPid) {
 
         /** A copy with another answer. */
         Reading with(Answer other) {
-            return new Reading(other, setConninfo, setSlot, receiverConninfo, clockAhead);
+            return new Reading(
+                    other, setConninfo, setSlot, receiverConninfo, clockAhead, watchedPid);
         }
     }
 
@@ -205,7 +210,8 @@ public final class MonitoringQuery {
                     "",
                     "",
                     Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(),
+                    row.getLong("watched_pid"));
         }
         Optional<String> receiverConninfo = Optional.ofNullable(row.getString("receiver_conninfo"));
         int receiverTimeline = row.getInt("receiver_timeline");
@@ -228,7 +234,8 @@ public final class MonitoringQuery {
                 text(row, "set_conninfo"),
                 text(row, "set_slot"),
                 receiverConninfo,
-                clockAhead(row));
+                clockAhead(row),
+                row.getLong("watched_pid"));
     }
 
     private static Optional<Duration> clockAhead(ResultSet row) throws SQLException {
@@ -247,7 +254,7 @@ public final class MonitoringQuery {
         return Optional.of(
                 new Receiver(
                         status,
-                        connection.get("host").orElse(""),
+                        connection.host().orElse(""),
                         port.matches("\\d{1,5}") ? Integer.parseInt(port) : 0,
                         text(row, "receiver_slot"),
                         lsn(row, "receiver_end")));

@@ -183,6 +183,16 @@ public final class ServerProcess {
         }
     }
 
+    /** A reload ends the startup process's pause, and only the postmaster would log it. */
+    public void wakeReplay() {
+        postmaster().stream()
+                .flatMap(server ->
+                        StopProgress.children(server.pid(), title -> title.contains(": startup"))
+                                .stream())
+                .flatMap(pid -> ProcessIdentity.of(pid).stream())
+                .forEach(startup -> signal(startup, Signal.HUP));
+    }
+
     /**
      * Freezes the postmaster, so that it starts nothing new, and kills all descendants. The
      * postmaster comes last, because its end would release the commits that wait for a standby.

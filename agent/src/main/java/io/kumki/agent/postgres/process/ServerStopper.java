@@ -36,7 +36,8 @@ import org.slf4j.LoggerFactory;
  *   <li>The signal of the mode, if a {@link StopPermit} allows it. {@link Consumers} that delay the
  *       shutdown are disconnected.
  *   <li>As soon as the control file says "shut down", the listener learns the last position: the
- *       postmaster may still wait for its WAL senders.
+ *       postmaster may still wait for its WAL senders. It waits for its archiver too, unless it
+ *       will run again ({@link ArchiverStop}).
  *   <li>Past the limit, or without {@link StopProgress progress}: immediate shutdown for as long
  *       again; then kill with all descendants. A postmaster that doesn't react keeps its sessions
  *       committing, so an immediate shutdown that misses its limit goes straight to the kill.
@@ -82,6 +83,7 @@ public final class ServerStopper {
     private final ServerHooks hooks;
     private final Heartbeat heartbeat;
     private volatile List<MemberName> members = List.of();
+    private volatile Optional<ProcessIdentity> leavesBacklog = Optional.empty();
 
     public ServerStopper(
             ServerSetup installation,
@@ -104,12 +106,18 @@ public final class ServerStopper {
         members = names;
     }
 
+    /** The stop of the present server doesn't wait for the archive's backlog. Doesn't block. */
+    public void leaveBacklog() {
+        leavesBacklog = process.lastSeen();
+    }
+
     public OperationResult stop(StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
             throws InterruptedException {
         return stop(mode, limit, shutDown, hooks::beforePlannedStop);
     }
 
     public OperationResult stopForPlannedRestart(Duration limit) throws InterruptedException {
+        leavesBacklog = process.postmaster();
         return stop(
                 StopMode.FAST,
                 Optional.of(limit),
@@ -195,12 +203,19 @@ public final class ServerStopper {
         Deadline reaction = Deadline.in(WITHOUT_PROGRESS);
         StopProgress progress = StopProgress.ofShutdown(server.pid(), WITHOUT_PROGRESS);
         Consumers consumers = new Consumers(process, server.pid(), senders);
+        Optional<ArchiverStop> archiver = Optional.empty();
         while (server.alive()
                 && !deadline.passed()
                 && !progress.hangs()
                 && !ignoresSignal(reaction)) {
             told = told || tell(shutDown);
             consumers.endOverdue();
+            if (archiver.isEmpty()
+                    && leavesBacklog.equals(Optional.of(server))
+                    && !process.accepting()) {
+                archiver = Optional.of(new ArchiverStop(process, server));
+            }
+            archiver.ifPresent(ArchiverStop::endSlowCommand);
             deadline.pause(STEP);
         }
         if (!server.alive()) {

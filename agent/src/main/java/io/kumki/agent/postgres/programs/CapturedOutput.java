@@ -6,6 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 
 /** Reads an output stream to its end on a virtual thread and keeps its last part. */
 final class CapturedOutput {
@@ -28,16 +29,24 @@ final class CapturedOutput {
     }
 
     static CapturedOutput of(InputStream stream) {
+        return of(stream, _ -> {});
+    }
+
+    /**
+     * @param listener is called whenever the output has grown
+     */
+    static CapturedOutput of(InputStream stream, Consumer<CapturedOutput> listener) {
         CapturedOutput output = new CapturedOutput(stream);
-        Thread.ofVirtual().name("program-output").start(output::pump);
+        Thread.ofVirtual().name("program-output").start(() -> output.pump(listener));
         return output;
     }
 
-    private void pump() {
+    private void pump(Consumer<CapturedOutput> listener) {
         byte[] chunk = new byte[8192];
         try (stream) {
             for (int n = stream.read(chunk); n >= 0; n = stream.read(chunk)) {
                 append(chunk, n);
+                listener.accept(this);
             }
         } catch (IOException e) {
             append(("\n[output lost: " + e.getMessage() + "]").getBytes(StandardCharsets.UTF_8));
@@ -87,18 +96,32 @@ final class CapturedOutput {
             while (!ended && left > 0) {
                 left = finished.awaitNanos(left);
             }
-            int size = (int) Math.min(total, ring.length);
-            byte[] kept = new byte[size];
-            int first = (int) ((total - size) % ring.length);
-            for (int i = 0; i < size; i++) {
-                kept[i] = ring[(first + i) % ring.length];
-            }
-            return new String(kept, StandardCharsets.UTF_8);
+            return soFar();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return "";
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Doesn't wait. */
+    boolean contains(String words) {
+        lock.lock();
+        try {
+            return soFar().contains(words);
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private String soFar() {
+        int size = (int) Math.min(total, ring.length);
+        byte[] kept = new byte[size];
+        int first = (int) ((total - size) % ring.length);
+        for (int i = 0; i < size; i++) {
+            kept[i] = ring[(first + i) % ring.length];
+        }
+        return new String(kept, StandardCharsets.UTF_8);
     }
 }

@@ -37,6 +37,18 @@ public final class Programs {
 
     /** Runs it to its end. An interrupt of the calling thread counts as cancelling. */
     public static ProgramRun run(ProgramCall call) {
+        return run(call, Optional.empty());
+    }
+
+    /** Ends it as soon as its standard error has these words, which counts as a success. */
+    public static ProgramRun runUntil(ProgramCall call, String words) {
+        ProgramRun run = run(call, Optional.of(words));
+        return run.ending() == Ending.EXITED && run.stderr().contains(words)
+                ? new ProgramRun(Ending.EXITED, 0, run.stdout(), run.stderr())
+                : run;
+    }
+
+    private static ProgramRun run(ProgramCall call, Optional<String> lastWords) {
         if (call.cancellation().cancelled()) {
             return new ProgramRun(Ending.CANCELLED, -1, "", "");
         }
@@ -47,9 +59,12 @@ public final class Programs {
             return new ProgramRun(Ending.NOT_STARTED, -1, "", e.toString());
         }
         CapturedOutput stdout = CapturedOutput.of(process.getInputStream());
-        CapturedOutput stderr = CapturedOutput.of(process.getErrorStream());
-        closeStdin(process);
         Family family = new Family(process);
+        CapturedOutput stderr =
+                CapturedOutput.of(
+                        process.getErrorStream(),
+                        output -> lastWords.filter(output::contains).ifPresent(_ -> family.ask()));
+        closeStdin(process);
         CompletableFuture<Void> cancelled = new CompletableFuture<>();
         Runnable end =
                 () -> {

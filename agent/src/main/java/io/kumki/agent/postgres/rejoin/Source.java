@@ -44,6 +44,17 @@ public final class Source {
             "SELECT pg_catalog.pg_tablespace_location(oid), pg_catalog.pg_tablespace_size(oid)"
                     + " FROM pg_catalog.pg_tablespace";
 
+    private static final String OPEN_ALL =
+            """
+            SET jit = off;
+            WITH RECURSIVE files(path, isdir) AS (
+                SELECT name, (pg_stat_file(name, true)).isdir FROM pg_ls_dir('.', true, false) name
+                UNION ALL
+                SELECT path || '/' || name, (pg_stat_file(path || '/' || name, true)).isdir
+                FROM (SELECT path, pg_ls_dir(path, true, false) AS name FROM files WHERE isdir) entries)
+            SELECT count(pg_read_binary_file(path, 0, 0, true)) FROM files WHERE NOT isdir
+            """;
+
     /** SQLSTATE {@code insufficient_privilege}, and class 28: not let in. */
     private static final String NOT_ALLOWED = "42501";
 
@@ -248,6 +259,21 @@ public final class Source {
                     "pg_wal/" + segment,
                     offset,
                     length);
+        }
+    }
+
+    /** Whether the server can open all files that pg_rewind may ask for; false if unknown. */
+    public boolean readsAllItsFiles() {
+        try (Connection connection =
+                PgConnections.openPatiently(target(rewindRole(), "rewind"), SIZES_LIMIT)) {
+            Sql.execute(connection, OPEN_ALL);
+            return true;
+        } catch (SQLException e) {
+            LOG.atInfo()
+                    .addKeyValue("error", e.getMessage())
+                    .log(
+                            "the source may have a file that it can't read, so the dry run fetches everything");
+            return false;
         }
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.rejoin;
 
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import java.nio.file.Path;
 import java.util.List;
@@ -22,6 +23,17 @@ public final class WalCommand {
     public static ProgramCall archiving(String command, String segment, Path dataDir) {
         return ProgramCall.of(List.of("/bin/sh", "-c", fill(command, segment, "pg_wal/" + segment)))
                 .in(dataDir);
+    }
+
+    /**
+     * The same for a file that the server's archiver doesn't know. pgBackRest's asynchronous mode
+     * would take only the files that are marked for that archiver.
+     */
+    public static ProgramCall archivingCopy(String command, Path file, Path dataDir) {
+        String filled = fill(command, ClusterLinks.name(file), dataDir.relativize(file).toString());
+        return ProgramCall.of(List.of("/bin/sh", "-c", filled))
+                .in(dataDir)
+                .with("PGBACKREST_ARCHIVE_ASYNC", "n");
     }
 
     /**

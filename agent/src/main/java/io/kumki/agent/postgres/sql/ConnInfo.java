@@ -5,6 +5,8 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A connection string of libpq: pairs {@code key=value} in order.
@@ -78,6 +80,15 @@ public record ConnInfo(Map<String, String> values) {
 
     public Optional<String> get(String key) {
         return Optional.ofNullable(values.get(key));
+    }
+
+    /** The hosts, without a name that is only repeated for each of its addresses. */
+    public Optional<String> host() {
+        return get("host")
+                .map(hosts ->
+                        Stream.of(hosts.split(",", -1))
+                                .distinct()
+                                .collect(Collectors.joining(",")));
     }
 
     /** The text for libpq; blanks, quotes and backslashes in values are escaped by a backslash. */

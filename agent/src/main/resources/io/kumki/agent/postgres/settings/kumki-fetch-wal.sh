@@ -7,6 +7,7 @@
 # the server gets "not found" and continues with pg_wal, its upstream or its promotion. The command
 # continues in the background, and the server gets the file when it asks again.
 # A segment is delivered only up to the point where the server's history leaves its timeline.
+# One that is complete in pg_wal is fetched only if the server asks for it twice.
 
 # All times are hundredths of a second.
 LIMIT=1500          # of waiting, in all calls since the last delivered file
@@ -14,6 +15,8 @@ LIMIT_ARRIVING=4000 # the same in a promotion, if a part of the file has arrived
 QUICK=100           # a shorter call doesn't count
 FORGET=6000         # after this long without a call, the count starts again
 FETCH_LIMIT=30000   # for the command itself
+
+PAGE=8192
 
 clock() {
     read -r now _ </proc/uptime
@@ -104,17 +107,35 @@ note_timeline() {
     fi
 }
 
-# A former primary may have continued its timeline in the archive. PostgreSQL would replay that
-# past the fork, as long as the archive lacks the next timeline's first segment.
-cut_at_fork() {
+# For the segment in this file, sets its size, its start, and how much of it precedes a fork.
+measure() {
+    size=$(wc -c <"$1") number=0x${file#????????}
+    start=$(((number >> 32 << 32) + (number & 0xFFFFFFFF) * size)) valid=$size
     [ "$timeline" != "$newest" ] || return 0
     while read -r ended fork _; do
         [ "$ended" != $((0x$timeline)) ] || break
     done <"pg_wal/$newest.history"
     [ "$ended" = $((0x$timeline)) ] || return 0
-    size=$(wc -c <"$whole") number=0x${file#????????}
-    start=$(((number >> 32 << 32) + (number & 0xFFFFFFFF) * size))
     valid=$(((0x${fork%/*} << 32) + 0x${fork#*/} - start))
+}
+
+# The server asks again if it finds the local file damaged. A promotion wouldn't, so it gets no
+# local file. The address on the last page tells a complete segment from a recycled one.
+is_local() {
+    [ ! -e promote ] && [ -s "pg_wal/$file" ] || return 1
+    { read -r offered <"$run.local"; } 2>/dev/null || offered=''
+    [ "$offered" != "$file" ] || return 1
+    measure "pg_wal/$file"
+    [ "$valid" -ge "$size" ] || return 1
+    address=$(od -An -t x8 -j $((size - PAGE + 8)) -N 8 "pg_wal/$file") || return 1
+    [ $((0x${address##* })) -eq $((start + size - PAGE)) ] && echo "$file" >"$run.local"
+}
+
+# A former primary may have continued its timeline in the archive. PostgreSQL would replay that
+# past the fork, as long as the archive lacks the next timeline's first segment.
+cut_at_fork() {
+    [ "$timeline" != "$newest" ] || return 0
+    measure "$whole"
     [ "$valid" -lt "$size" ] || return 0
     if [ "$valid" -gt 0 ] && truncate -s "$valid" "$whole" &&
         head -c $((size - valid)) /dev/zero >>"$whole"; then
@@ -172,6 +193,7 @@ case $file in
 *)
     turn=$run.segment whole=$run.segment.$file.whole
     note_timeline
+    if is_local; then finish 1; fi
     ;;
 esac
 

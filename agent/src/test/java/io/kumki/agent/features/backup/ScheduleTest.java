@@ -63,10 +63,6 @@ class ScheduleTest {
                                         false))
                         .toList();
         assertThat(Schedule.due(DEFAULTS, backups, at(now))).isEqualTo(Optional.ofNullable(due));
-        assertThat(Schedule.due(DEFAULTS, backups, at(now), 1)).isEqualTo(Optional.ofNullable(due));
-        assertThat(Schedule.due(DEFAULTS, backups, at(now), 2))
-                .as("on a new timeline")
-                .contains(due == null ? BackupControl.BackupType.DIFF : due);
     }
 
     private static Instant at(String time) {

@@ -13,6 +13,8 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.StandbyTarget;
 import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -126,6 +128,26 @@ class LimitedFetchIT {
         assertThat(fetch(data, "0000000A0000001B00000000")).isEmpty();
         assertThat(fetch(data, "0000000B0000001B00000001")).hasValue(whole);
         assertThat(fetch(data, "0000000B0000001B00000002")).isEmpty();
+    }
+
+    @Test
+    void aCompleteLocalSegmentIsFetchedOnlyAtTheSecondRequest(@TempDir Path data)
+            throws IOException {
+        Path wal = Files.createDirectory(data.resolve("pg_wal"));
+        Files.writeString(data.resolve("archived"), "archived");
+        int lastPage = (1 << 20) - 8192;
+        ByteBuffer segment =
+                ByteBuffer.allocate(1 << 20)
+                        .order(ByteOrder.nativeOrder())
+                        .putLong(lastPage + 8, 0x1A_0020_0000L + lastPage);
+        Files.write(wal.resolve("000000010000001A00000002"), segment.array());
+        Files.write(wal.resolve("000000010000001A00000003"), segment.array());
+
+        assertThat(fetch(data, "000000010000001A00000002")).isEmpty();
+        assertThat(fetch(data, "000000010000001A00000002")).hasValue("archived");
+        assertThat(fetch(data, "000000010000001A00000003"))
+                .as("a recycled file")
+                .hasValue("archived");
     }
 
     /** Asks as a standby does. */

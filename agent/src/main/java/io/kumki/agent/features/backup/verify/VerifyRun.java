@@ -2,6 +2,7 @@ package io.kumki.agent.features.backup.verify;
 
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.features.backup.BackupFiles;
 import io.kumki.agent.features.backup.PgBackRest;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.isolated.ServerHome;
@@ -84,8 +85,7 @@ final class VerifyRun {
     Optional<Verification> run(Cause cause) {
         try {
             Optional<Subject> subject = newest();
-            if (cause == Cause.SCHEDULE
-                    && subject.filter(found -> found.backup().timeline() >= timeline()).isEmpty()) {
+            if (cause == Cause.SCHEDULE && (subject.isEmpty() || awaitsNextBackup(subject.get()))) {
                 return Optional.empty();
             }
             verify(
@@ -123,6 +123,18 @@ final class VerifyRun {
 
     private Optional<Subject> newest() throws IOException {
         return Subject.newest(tool.info(), s.cluster().systemIdentifier().orElse(""));
+    }
+
+    /** After a change of the timeline, the leader takes a backup if the archive has a gap. */
+    private boolean awaitsNextBackup(Subject subject) throws IOException {
+        return subject.backup().timeline() < timeline()
+                && (subject.timeline() < timeline()
+                        || !new BackupFiles(
+                                        tool,
+                                        tool.info(),
+                                        subject.backup().label(),
+                                        subject.repository())
+                                .leadsTo(timeline()));
     }
 
     private int timeline() {

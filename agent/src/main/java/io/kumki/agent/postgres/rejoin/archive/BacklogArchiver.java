@@ -2,11 +2,9 @@ package io.kumki.agent.postgres.rejoin.archive;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
-import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
-import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
@@ -185,13 +183,10 @@ public final class BacklogArchiver {
 
     /** Careful commands refuse a file that they archived just before the server was stopped. */
     private boolean archive(String command, Path file, Cancellation mine) throws IOException {
-        String filled =
-                WalCommand.fill(
-                        command, ClusterLinks.name(file), dataDir().relativize(file).toString());
+
         ProgramRun run =
                 Programs.run(
-                        ProgramCall.of(List.of("/bin/sh", "-c", filled))
-                                .in(dataDir())
+                        WalCommand.archivingCopy(command, file, dataDir())
                                 .within(ReadySegments.ONE)
                                 .cancelledBy(mine));
         if (run.succeeded() || mine.cancelled()) {

@@ -13,13 +13,11 @@ import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -111,8 +109,10 @@ public final class ReadySegments {
             DirectoryStream.Filter<Path> test,
             Cancellation cancellation)
             throws IOException {
-        Path fetched = dataDir.resolve("pg_wal").resolve(FETCHED);
-        String command = WalCommand.fill(restoreCommand, name, "pg_wal/" + FETCHED);
+        // several threads may ask at once
+        String target = "pg_wal/" + FETCHED + "." + name;
+        Path fetched = dataDir.resolve(target);
+        String command = WalCommand.fill(restoreCommand, name, target);
         try {
             ProgramRun run =
                     Programs.run(
@@ -124,30 +124,6 @@ public final class ReadySegments {
             return run.succeeded() && Files.exists(fetched) && test.accept(fetched);
         } finally {
             Files.deleteIfExists(fetched);
-        }
-    }
-
-    /**
-     * Forgets what was archived, so that crash recovery keeps every segment. Pending segments stay
-     * marked, because the rewind must wait for them ({@link ArchiveWait}). So do {@link
-     * AbandonedSegments}, which the rewind doesn't read and the archive would refuse.
-     */
-    public static void forgetArchived(Path dataDir) throws IOException {
-        Path status = status(dataDir);
-        try (Stream<Path> files = Files.list(status)) {
-            AbandonedSegments abandoned = new AbandonedSegments(dataDir);
-            List<String> withdrawn =
-                    abandoned.of(abandoned.newestTimeline()).stream()
-                            .map(name -> name + ".done")
-                            .toList();
-            for (Path file : files.toList()) {
-                String name = ClusterLinks.name(file);
-                if (!name.endsWith(READY) && !withdrawn.contains(name)) {
-                    Files.deleteIfExists(file);
-                }
-            }
-        } catch (NoSuchFileException e) {
-            LOG.atDebug().addKeyValue("directory", status).log("nothing was archived here");
         }
     }
 

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.KumkiFile;
@@ -107,6 +108,21 @@ public final class OwnFiles {
                     .log(
                             "not all of the server's logs can be kept; set log_directory outside the data directory");
         }
+    }
+
+    /**
+     * Keeps the WAL that the archive lacks, so that a rewind needn't wait for the archive. Call it
+     * after {@link #keep}.
+     *
+     * @return false if there is no room for it
+     */
+    public boolean keepUnarchived() throws IOException {
+        ArchiveBacklog backlog = new ArchiveBacklog(dataDir);
+        if (backlog.ofServer().isEmpty()) {
+            return true;
+        }
+        Path directory = onShelf(dataDir.resolve("pg_wal").resolve(ArchiveBacklog.DIRECTORY));
+        return backlog.copyTo(Files.createDirectories(directory));
     }
 
     /**

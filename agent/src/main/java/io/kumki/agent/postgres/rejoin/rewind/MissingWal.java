@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -41,9 +42,9 @@ public final class MissingWal {
         this.cancellation = cancellation;
     }
 
-    /** Runs {@code call} again as long as it fails for a segment that can be fetched. */
-    ProgramRun runWithFetching(ProgramCall call) {
-        ProgramRun run = Programs.run(call);
+    /** Repeats the attempt as long as it fails for a segment that can be fetched. */
+    ProgramRun runWithFetching(Supplier<ProgramRun> attempt) {
+        ProgramRun run = attempt.get();
         String last = "";
         for (int i = 0; i < MOST && !run.succeeded(); i++) {
             Optional<String> missing = missing(run.output());
@@ -51,7 +52,7 @@ public final class MissingWal {
                 return run;
             }
             last = missing.get();
-            run = Programs.run(call);
+            run = attempt.get();
         }
         return run;
     }

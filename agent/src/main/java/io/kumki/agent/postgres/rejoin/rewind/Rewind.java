@@ -35,10 +35,10 @@ import org.slf4j.LoggerFactory;
  * Makes a diverged data directory a standby's again by pg_rewind. Calls block: use a virtual
  * thread.
  *
- * <p>It stops the server and archives pending segments. It checks that the source is a primary with
- * a checkpoint on its timeline, and does a dry run. Then it sets the marker, runs pg_rewind, and
- * removes the marker. So an early failure leaves a usable directory, and a directory with an
- * interrupted rewind is never started.
+ * <p>It stops the server. It checks that the source is a primary with a checkpoint on its timeline,
+ * and does a dry run. It keeps or archives the pending segments. Then it sets the marker, runs
+ * pg_rewind, and removes the marker. So an early failure leaves a usable directory, and a directory
+ * with an interrupted rewind is never started.
  *
  * <p>The former local slots don't come back: pg_rewind empties {@code pg_replslot}.
  */
@@ -115,11 +115,6 @@ public final class Rewind {
                 return new OperationResult.Postponed(CoveredServerMarker.REFUSAL);
             }
             IdleData old = new IdleData(current.files().dataDir(), cancellation);
-            if (archive.lacksSegments(programs, current, cancellation)) {
-                return new OperationResult.Postponed(
-                        "the archive doesn't accept WAL that only this member has, and pg_rewind would remove"
-                                + " it: see archive_command");
-            }
             Source source = Source.ofPrimary(current, leader);
             Optional<String> notPrimary = source.notPrimary();
             if (notPrimary.isPresent()) {
@@ -183,9 +178,8 @@ public final class Rewind {
                                 ? Optional.empty()
                                 : ofServer.or(() -> ServerSettings.standbyRestoreCommand(current)),
                         cancellation);
-        ProgramRun dry =
-                missing.runWithFetching(
-                        call.plus(List.of("--dry-run")).within(RejoinStep.Limits.REWIND_DRY_RUN));
+        DryRun dryRun = new DryRun(source);
+        ProgramRun dry = missing.runWithFetching(() -> dryRun.of(call));
         old.mustBeDispensable();
         if (!dry.succeeded()) {
             Optional<String> away = source.notPrimary();
@@ -209,6 +203,14 @@ public final class Rewind {
             readOnly.makeWritable(dataDir);
             try {
                 own.keep(programs, OwnFiles.Logs.MOVED);
+                if (!own.keepUnarchived()
+                        && archive.lacksSegments(programs, current, cancellation)) {
+                    return new OperationResult.Postponed(
+                            "the archive doesn't accept WAL that only this member has, there is no room for a copy, and pg_rewind would remove it: see archive_command");
+                }
+                if (cancellation.cancelled()) {
+                    return new OperationResult.Cancelled();
+                }
                 old.mustBeDispensable();
                 OperationResult result = overwrite(dataDir, call, leader);
                 if (result.done()) {

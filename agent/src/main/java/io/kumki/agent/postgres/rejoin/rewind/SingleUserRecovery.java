@@ -13,7 +13,6 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
-import io.kumki.agent.postgres.rejoin.archive.ReadySegments;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.common.files.AtomicFiles;
@@ -42,6 +41,7 @@ public final class SingleUserRecovery {
 
     private static final Pattern QUOTED = Pattern.compile("\"([^\"]*)\"");
 
+    private static final int KEEP_ALL = 1_000_000_000;
     private static final String CONFIG_FILE = "config_file=";
 
     private final Supplier<PostgresConfig> config;
@@ -82,16 +82,7 @@ public final class SingleUserRecovery {
     private OperationResult recover(PostgresConfig current, Path dataDir, Cancellation cancellation)
             throws IOException {
         DataModes.correctDirectory(dataDir);
-        IdleData data = new IdleData(dataDir, cancellation);
-        var archiveCommand = ServerSettings.archiveCommand(programs, current);
-        if (archiveCommand.isPresent()) {
-            ReadySegments.archive(dataDir, archiveCommand.get(), Optional.empty(), cancellation);
-        }
-        if (cancellation.cancelled()) {
-            return new OperationResult.Cancelled();
-        }
-        data.mustBeDispensable();
-        ReadySegments.forgetArchived(dataDir);
+        new IdleData(dataDir, cancellation).mustBeDispensable();
         ProgramRun run =
                 runWithoutSignals(
                         dataDir,
@@ -138,6 +129,10 @@ public final class SingleUserRecovery {
         }
         options.add("archive_mode=on");
         options.add("archive_command=false");
+        // pg_rewind reads the WAL since the last common checkpoint
+        options.add(
+                (DataDirectories.major(dataDir) >= 13 ? "wal_keep_size=" : "wal_keep_segments=")
+                        + KEEP_ALL);
         for (String option : options) {
             arguments.add("-c");
             arguments.add(option);

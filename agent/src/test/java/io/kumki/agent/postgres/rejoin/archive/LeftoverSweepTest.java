@@ -1,7 +1,6 @@
 package io.kumki.agent.postgres.rejoin.archive;
 
 import static io.kumki.agent.postgres.rejoin.archive.LeftoverSweep.Role.PRIMARY;
-import static io.kumki.agent.postgres.rejoin.archive.LeftoverSweep.Role.STANDBY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -83,21 +82,6 @@ class LeftoverSweepTest {
         sweep(PRIMARY, 5);
 
         assertThat(markers()).isEqualTo(LAST_OF_FIRST + ".ready");
-    }
-
-    /**
-     * Crash recovery would mark it as ready, and the rewind would wait for an archive that refuses
-     * it.
-     */
-    @Test
-    void staysWithdrawnThroughACrashRecovery() throws IOException {
-        segment(LAST_OF_FIRST, "");
-        segment("000000040000000000000009", ".done");
-        sweep(STANDBY, 4);
-
-        ReadySegments.forgetArchived(data);
-
-        assertThat(markers()).isEqualTo(LAST_OF_FIRST + ".done");
     }
 
     private boolean sweep(LeftoverSweep.Role role, int timeline) throws IOException {

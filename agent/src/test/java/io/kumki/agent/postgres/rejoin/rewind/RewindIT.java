@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.rejoin.rewind;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -166,16 +167,16 @@ class RewindIT {
             assertThat(recovery.run(NEVER)).isInstanceOf(OperationResult.Done.class);
             assertThat(c.dataDir.resolve("standby.signal")).as("it is still a standby").exists();
             assertThat(c.check().assess(b.asUpstream())).isInstanceOf(Divergence.Diverged.class);
-            assertThat(c.rewind().run(b.asUpstream(), NEVER))
-                    .isInstanceOfSatisfying(
-                            OperationResult.Postponed.class,
-                            wait -> assertThat(wait.reason()).contains("doesn't accept WAL"));
-            Files.createDirectory(archive);
+            byte[] unarchived = Files.readAllBytes(c.dataDir.resolve("pg_wal/" + segment));
             writeOwnFiles(b, "of b");
             writeOwnFiles(c, "of c");
             assertThat(c.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
-            assertThat(archive.resolve(segment)).exists();
+            assertThat(new ArchiveBacklog(c.dataDir).pending())
+                    .as("the archive is down")
+                    .contains(segment);
+            assertThat(new ArchiveBacklog(c.dataDir).find(segment).orElseThrow())
+                    .hasBinaryContent(unarchived);
             assertThat(c.dataDir.resolve("standby.signal"))
                     .as("it can only start as a standby")
                     .exists();
@@ -246,10 +247,12 @@ class RewindIT {
                         .with("PGPASSWORD", TestServer.PASSWORD);
         assertThat(
                         new MissingWal(a.dataDir, Optional.empty(), NEVER)
-                                .runWithFetching(dry)
+                                .runWithFetching(() -> Programs.run(dry))
                                 .succeeded())
                 .isFalse();
-        var run = new MissingWal(a.dataDir, Optional.of(command), NEVER).runWithFetching(dry);
+        var run =
+                new MissingWal(a.dataDir, Optional.of(command), NEVER)
+                        .runWithFetching(() -> Programs.run(dry));
         assertThat(run.succeeded()).as(run.output()).isTrue();
     }
 
