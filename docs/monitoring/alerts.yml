@@ -199,6 +199,13 @@ groups:
         annotations:
           summary: "{{ $labels.name }} can't archive WAL, so its WAL volume is filling up"
           action: "Look for failures of archive_command in PostgreSQL's log."
+      - alert: KumkiArchiveBehind
+        expr: kumki_archive_backlog_seconds > 60 unless kumki_archiver_stuck == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "the archive is {{ $value | humanizeDuration }} behind {{ $labels.name }}, so a restore can't reach later commits"
+          action: "Speed up archive_command. kumkictl doctor names the options of pgBackRest."
       - alert: KumkiCitusUnhealthy
         expr: kumki_citus_groups_without_primary + kumki_citus_groups_unregistered + kumki_citus_problems > 0
         for: 1m
