@@ -14,6 +14,7 @@ import io.kumki.agent.start.JoinCheck;
 import io.kumki.agent.start.UnprovenPrimary;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.Within;
+import io.kumki.common.background.Background;
 import io.kumki.config.InvalidConfigException;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
@@ -120,13 +121,18 @@ public final class Agent {
                         parts.node().rest(),
                         parts.features.view(loader.path()),
                         parts.features.control(this::reload))
+                .compose(opened ->
+                        Background.platform("healthcheck-file")
+                                .run(
+                                        () -> tellHealthcheck(parts.node().rest(), opened),
+                                        parts.clock::execute)
+                                .map(opened))
                 .onSuccess(opened -> {
                     if (ending) {
                         opened.close();
                         return;
                     }
                     rest = opened;
-                    tellHealthcheck(parts.node().rest(), opened);
                     LOG.atInfo()
                             .addKeyValue("member", parts.node().name())
                             .addKeyValue("port", opened.port())

@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static java.lang.constant.ConstantDescs.CD_String;
 import static java.lang.constant.ConstantDescs.CD_Throwable;
 import static java.lang.constant.ConstantDescs.CD_boolean;
+import static java.lang.constant.ConstantDescs.CD_long;
 import static java.lang.constant.ConstantDescs.CD_void;
 import static java.lang.constant.ConstantDescs.INIT_NAME;
 
@@ -11,10 +12,12 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.classfile.ClassFile;
 import java.lang.classfile.ClassModel;
-import java.lang.classfile.ClassTransform;
 import java.lang.classfile.CodeBuilder;
 import java.lang.classfile.CodeElement;
 import java.lang.classfile.CodeTransform;
+import java.lang.classfile.MethodModel;
+import java.lang.classfile.MethodTransform;
+import java.lang.classfile.Opcode;
 import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
 import java.nio.file.Files;
@@ -22,6 +25,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.jar.Attributes;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
@@ -46,6 +50,9 @@ final class BlockingCalls {
                     "java.util.concurrent.CountDownLatch", List.of("await"),
                     "sun.nio.ch.FileChannelImpl", List.of("force"));
 
+    /** The loop gives its log and its copy of the settings that long, to keep them in order. */
+    private static final long ALLOWED_LIMIT_MILLIS = 200;
+
     private static final String FILE_PROPERTY = "kumki.it.blocking-calls";
     private static final ClassDesc THREAD = ClassDesc.of("java.lang.Thread");
     private static final ClassDesc STREAM = ClassDesc.of("java.io.PrintStream");
@@ -65,7 +72,11 @@ final class BlockingCalls {
     static List<String> in(Path record) {
         try {
             return Files.exists(record)
-                    ? STACK.splitAsStream(Files.readString(record)).distinct().toList()
+                    ? STACK.splitAsStream(Files.readString(record))
+                            // Vert.x waits for its own threads when it ends
+                            .filter(stack -> !stack.contains("VertxImpl.close("))
+                            .distinct()
+                            .toList()
                     : List.of();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -117,32 +128,58 @@ final class BlockingCalls {
         return ClassFile.of()
                 .transformClass(
                         model,
-                        ClassTransform.transformingMethodBodies(
-                                method -> methods.contains(method.methodName().stringValue()),
-                                new CodeTransform() {
-                                    @Override
-                                    public void atStart(CodeBuilder code) {
-                                        code.invokestatic(
-                                                        THREAD,
-                                                        "currentThread",
-                                                        MethodTypeDesc.of(THREAD))
-                                                .invokevirtual(
-                                                        THREAD,
-                                                        "getName",
-                                                        MethodTypeDesc.of(CD_String))
-                                                .ldc("vert.x-eventloop")
-                                                .invokevirtual(
-                                                        CD_String,
-                                                        "startsWith",
-                                                        MethodTypeDesc.of(CD_boolean, CD_String))
-                                                .ifThen(BlockingCalls::printStack);
-                                    }
+                        (builder, element) -> {
+                            if (element instanceof MethodModel method
+                                    && methods.contains(method.methodName().stringValue())) {
+                                boolean hasLimit =
+                                        method.methodType()
+                                                .equalsString(
+                                                        "(JLjava/util/concurrent/TimeUnit;)Z");
+                                builder.transformMethod(
+                                        method,
+                                        MethodTransform.transformingCode(
+                                                beginningWith(
+                                                        hasLimit
+                                                                ? BlockingCalls::recordLongLimit
+                                                                : BlockingCalls::record)));
+                            } else {
+                                builder.with(element);
+                            }
+                        });
+    }
 
-                                    @Override
-                                    public void accept(CodeBuilder code, CodeElement element) {
-                                        code.with(element);
-                                    }
-                                }));
+    private static CodeTransform beginningWith(Consumer<CodeBuilder> first) {
+        return new CodeTransform() {
+            @Override
+            public void atStart(CodeBuilder code) {
+                first.accept(code);
+            }
+
+            @Override
+            public void accept(CodeBuilder code, CodeElement element) {
+                code.with(element);
+            }
+        };
+    }
+
+    private static void recordLongLimit(CodeBuilder code) {
+        code.aload(code.parameterSlot(1))
+                .lload(code.parameterSlot(0))
+                .invokevirtual(
+                        ClassDesc.of("java.util.concurrent.TimeUnit"),
+                        "toMillis",
+                        MethodTypeDesc.of(CD_long, CD_long))
+                .loadConstant(ALLOWED_LIMIT_MILLIS)
+                .lcmp()
+                .ifThen(Opcode.IFGT, BlockingCalls::record);
+    }
+
+    private static void record(CodeBuilder code) {
+        code.invokestatic(THREAD, "currentThread", MethodTypeDesc.of(THREAD))
+                .invokevirtual(THREAD, "getName", MethodTypeDesc.of(CD_String))
+                .ldc("vert.x-eventloop")
+                .invokevirtual(CD_String, "startsWith", MethodTypeDesc.of(CD_boolean, CD_String))
+                .ifThen(BlockingCalls::printStack);
     }
 
     private static void printStack(CodeBuilder code) {

@@ -20,11 +20,13 @@ class BlockingCallsTest {
                 Thread.sleep(1);
                 Thread.currentThread().setName("vert.x-eventloop-thread-0");
                 InetAddress.getByName("localhost");
+                new CountDownLatch(0).await(200, TimeUnit.MILLISECONDS);
+                new CountDownLatch(0).await(1, TimeUnit.SECONDS);
             }
             """;
 
     @Test
-    void recordsALookupOnTheEventLoopOnly(@TempDir Path directory) throws IOException {
+    void recordsALookupAndALongWaitOnTheEventLoopOnly(@TempDir Path directory) throws IOException {
         Path record = directory.resolve("calls");
         List<String> command =
                 new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
@@ -35,8 +37,9 @@ class BlockingCallsTest {
 
         assertThat(run.exitCode()).as(run.output()).isZero();
         assertThat(BlockingCalls.in(record))
-                .singleElement()
-                .asString()
-                .contains("InetAddress.getByName");
+                .satisfiesExactly(
+                        first -> assertThat(first).contains("InetAddress.getByName"),
+                        second ->
+                                assertThat(second).contains("CountDownLatch.await", "Main.java:6"));
     }
 }

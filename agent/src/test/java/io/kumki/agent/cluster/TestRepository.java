@@ -79,7 +79,7 @@ final class TestRepository {
 
     /** Each segment takes a second. */
     void slowDown() throws IOException {
-        Files.createFile(home.resolve("slow"));
+        Files.writeString(home.resolve("slow"), "");
     }
 
     /** Every new call hangs, as on a network file system whose server is down. */
