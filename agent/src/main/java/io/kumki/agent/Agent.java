@@ -57,6 +57,10 @@ public final class Agent {
     private @Nullable RestServer rest;
     private @Nullable LagMeter lag;
     private boolean ending;
+
+    /** The last reload, so that the next one waits for it. */
+    private Future<?> reloads = Future.succeededFuture();
+
     private final ServiceManager manager = ServiceManager.of(System.getenv());
 
     /**
@@ -121,12 +125,7 @@ public final class Agent {
                         parts.node().rest(),
                         parts.features.view(loader.path()),
                         parts.features.control(this::reload))
-                .compose(opened ->
-                        Background.platform("healthcheck-file")
-                                .run(
-                                        () -> tellHealthcheck(parts.node().rest(), opened),
-                                        parts.clock::execute)
-                                .map(opened))
+                .compose(opened -> tellHealthcheck(parts.node().rest(), opened).map(opened))
                 .onSuccess(opened -> {
                     if (ending) {
                         opened.close();
@@ -157,15 +156,22 @@ public final class Agent {
                                 .onComplete(_ -> fail(String.valueOf(failure.getMessage()))));
     }
 
-    private void tellHealthcheck(RestConfig restConfig, RestServer opened) {
-        try {
-            HealthcheckFile.write(
-                    parts.runtimeDirectory(), restConfig, parts.node(), opened.port());
-        } catch (IOException e) {
-            LOG.atWarn()
-                    .addKeyValue("error", e.getMessage())
-                    .log("\"kumki healthcheck\" needs the URL as its second argument");
-        }
+    /** Always succeeds, on the loop's context. */
+    private Future<Void> tellHealthcheck(RestConfig restConfig, RestServer opened) {
+        return Background.platform("healthcheck-file")
+                .run(
+                        () ->
+                                HealthcheckFile.write(
+                                        parts.runtimeDirectory(),
+                                        restConfig,
+                                        parts.node(),
+                                        opened.port()),
+                        parts.clock::execute)
+                .onFailure(failure ->
+                        LOG.atWarn()
+                                .addKeyValue("error", failure.getMessage())
+                                .log("\"kumki healthcheck\" needs the URL as its second argument"))
+                .otherwiseEmpty();
     }
 
     private void fail(String reason) {
@@ -198,60 +204,78 @@ public final class Agent {
 
     /** Reads the local configuration again, as on SIGHUP; may be called from any thread. */
     public void reload() {
-        parts.clock.execute(() -> {
-            manager.reloading();
-            NodeConfig fresh;
-            RestConfig restConfig;
-            ClientSSLOptions freshTls;
-            try {
-                NodeConfigReader.Reading reading = NodeConfigReader.read(loader.load());
-                reading.warnings()
-                        .forEach(warning ->
-                                LOG.atWarn()
-                                        .addKeyValue("reason", warning)
-                                        .log("the configuration needs attention"));
-                fresh = reading.config();
-                requireSameMember(parts.node(), fresh);
-                restConfig = fresh.rest();
-                freshTls = PeerTls.options(fresh.ctl());
-                LogOutput.configure(fresh.log());
-                if (parts.store instanceof EtcdClusterStore etcd) {
-                    etcd.reconfigure(fresh.etcd().toConfig());
-                }
-            } catch (InvalidConfigException | IllegalArgumentException | IOException e) {
-                LOG.atError()
-                        .addKeyValue("error", e.getMessage())
-                        .log("reload refused, the old configuration stays");
-                manager.reloaded();
-                return;
+        parts.clock.execute(() -> reloads = reloads.transform(_ -> reloadOnce()));
+    }
+
+    private record Fresh(NodeConfig config, ClientSSLOptions peerTls) {}
+
+    private Future<?> reloadOnce() {
+        manager.reloading();
+        return Background.platform("reload")
+                .call(this::readAgain, parts.clock::execute)
+                .andThen(read -> {
+                    if (read.failed()) {
+                        refuseReload(read.cause());
+                    } else if (!ending) {
+                        apply(read.result());
+                    }
+                });
+    }
+
+    /** It blocks, because the files and the log may be on a volume that hangs. */
+    private Fresh readAgain() throws InvalidConfigException, IOException {
+        NodeConfigReader.Reading reading = NodeConfigReader.read(loader.load());
+        reading.warnings()
+                .forEach(warning ->
+                        LOG.atWarn()
+                                .addKeyValue("reason", warning)
+                                .log("the configuration needs attention"));
+        requireSameMember(parts.node(), reading.config());
+        Fresh fresh = new Fresh(reading.config(), PeerTls.options(reading.config().ctl()));
+        LogOutput.configure(fresh.config().log());
+        return fresh;
+    }
+
+    private void refuseReload(Throwable failure) {
+        LOG.atError()
+                .addKeyValue("error", failure.getMessage())
+                .log("reload refused, the old configuration stays");
+        manager.reloaded();
+    }
+
+    private void apply(Fresh fresh) {
+        try {
+            if (parts.store instanceof EtcdClusterStore etcd) {
+                etcd.reconfigure(fresh.config().etcd().toConfig());
             }
-            parts.reconfigure(fresh, freshTls);
-            if (parts.hasForeignData()) {
-                manager.reloaded();
-                return;
-            }
-            RestServer open = rest;
-            if (open != null) {
-                open.reconfigure(restConfig)
-                        .onSuccess(_ ->
-                                parts.clock.execute(() -> {
-                                    tellHealthcheck(restConfig, open);
-                                    advertise(restConfig);
-                                }))
-                        .onFailure(failure ->
-                                LOG.atError()
-                                        .addKeyValue("error", failure.getMessage())
-                                        .log("REST API keeps its old settings"));
-            }
-            parts.server
-                    .reload()
+        } catch (IllegalArgumentException e) {
+            refuseReload(e);
+            return;
+        }
+        parts.reconfigure(fresh.config(), fresh.peerTls());
+        if (parts.hasForeignData()) {
+            manager.reloaded();
+            return;
+        }
+        RestConfig restConfig = fresh.config().rest();
+        RestServer open = rest;
+        if (open != null) {
+            open.reconfigure(restConfig)
+                    .compose(_ -> tellHealthcheck(restConfig, open))
+                    .onSuccess(_ -> advertise(restConfig))
                     .onFailure(failure ->
                             LOG.atError()
                                     .addKeyValue("error", failure.getMessage())
-                                    .log("the server could not be reloaded"))
-                    .onComplete(_ -> manager.reloaded());
-            parts.loop.wake();
-        });
+                                    .log("REST API keeps its old settings"));
+        }
+        parts.server
+                .reload()
+                .onFailure(failure ->
+                        LOG.atError()
+                                .addKeyValue("error", failure.getMessage())
+                                .log("the server could not be reloaded"))
+                .onComplete(_ -> manager.reloaded());
+        parts.loop.wake();
     }
 
     /** The agent's keys in etcd and its lease belong to the member that it started as. */

@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.SQLException;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -108,15 +109,22 @@ record BusyRepository(Path home, Path distribution) {
                 .count();
     }
 
-    /** How many complete segments of this primary the archive lacks, up to its last promotion. */
-    long lacks(ChaosNode primary) throws SQLException {
+    /** The numbers of the segments in the archive. */
+    Set<String> archived() {
+        return names(home.resolve("repo/archive"), 4)
+                .filter(name -> name.matches(SEGMENT + "-.*") && !name.endsWith(".tmp"))
+                .map(name -> name.substring(8, 24))
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * The numbers of this primary's complete segments from before its promotion that the archive
+     * lacks.
+     */
+    Set<String> lacks(ChaosNode primary) throws SQLException {
         String current =
                 ChaosCluster.query(primary, "SELECT pg_walfile_name(pg_current_wal_lsn())");
-        Set<String> archived =
-                names(home.resolve("repo/archive"), 4)
-                        .filter(name -> name.matches(SEGMENT + "-.*"))
-                        .map(name -> name.substring(8, 24))
-                        .collect(Collectors.toSet());
+        Set<String> archived = archived();
         // recycled files have numbers beyond the current one, or are archived
         return names(primary.data.resolve("pg_wal"), 1)
                 .filter(name -> name.matches(SEGMENT))
@@ -124,8 +132,7 @@ record BusyRepository(Path home, Path distribution) {
                 .map(name -> name.substring(8))
                 .filter(number -> number.compareTo(current.substring(8)) < 0)
                 .filter(number -> !archived.contains(number))
-                .distinct()
-                .count();
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     /**

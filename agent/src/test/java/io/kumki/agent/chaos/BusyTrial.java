@@ -14,6 +14,7 @@ import java.util.Set;
 final class BusyTrial {
 
     private static final Duration LIMIT = Duration.ofMinutes(6);
+    private static final Duration COMPLETION_LIMIT = Duration.ofSeconds(45);
     private static final Duration REJOIN_LIMIT = Duration.ofSeconds(150);
     private static final long MB = 1 << 20;
 
@@ -216,7 +217,14 @@ final class BusyTrial {
         ChaosCluster.pause(SHORTEST_WATCH);
         ChaosNode successor = cluster.leader().orElseThrow();
         awaitArchiver(successor);
-        return repository.lacks(successor);
+        Set<String> missing = repository.lacks(successor);
+        ChaosCluster.await(
+                COMPLETION_LIMIT,
+                () -> {
+                    missing.removeAll(repository.archived());
+                    return missing.isEmpty();
+                });
+        return missing.size();
     }
 
     static void awaitArchiver(ChaosNode primary) {

@@ -74,7 +74,7 @@ final class BlockingCalls {
             return Files.exists(record)
                     ? STACK.splitAsStream(Files.readString(record))
                             // Vert.x waits for its own threads when it ends
-                            .filter(stack -> !stack.contains("VertxImpl.close("))
+                            .filter(stack -> !stack.contains("deleteCacheDirAndShutdown"))
                             .distinct()
                             .toList()
                     : List.of();

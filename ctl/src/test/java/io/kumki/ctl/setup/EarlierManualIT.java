@@ -61,6 +61,11 @@ class EarlierManualIT {
                     "\\+haproxy (write|write_checks|read_checks|agents) (listens on|leads to agents) /run/haproxy/shop-.*",
                     "only HAProxy itself uses these sockets");
 
+    private static final Difference COMPRESSION =
+            new Difference(
+                    "\\+pgbackrest.conf (.global:archive-push.|compress-type=zst)",
+                    "the archive keeps up with a bulk load, and every release reads it");
+
     private static final Map<String, List<Difference>> INTENDED =
             Map.of(
                     SIX,
@@ -68,6 +73,7 @@ class EarlierManualIT {
                             EDITION,
                             BACKUP_SERVERS,
                             CHECKS,
+                            COMPRESSION,
                             new Difference(
                                     "\\+connections.env HAPROXY_JDBC_URL=.*", "a new variable"),
                             new Difference(
@@ -82,6 +88,7 @@ class EarlierManualIT {
                             EDITION,
                             BACKUP_SERVERS,
                             CHECKS,
+                            COMPRESSION,
                             new Difference(
                                     "\\+connections.env (HAPROXY_\\w+_URL|BATCH_URL|\\w+_WITH_TIMEOUT)=.*",
                                     "new variables"),

@@ -105,7 +105,7 @@ class BusyPrimaryTest {
                 .isBetween(Duration.ofSeconds(90), Duration.ofSeconds(100));
 
         IntFunction<Answer.Primary> both =
-                at -> primary("2 (n2,n3)", true, sync("n2", at * 10 * MB), sync("n3", END));
+                at -> primary("2 (n2,n3)", true, sync("n2", at * 10L * MB), sync("n3", END));
         assertThat(namedBy(turns(2, both))).containsExactly("n2", "n3");
         leader.sync(0, "n1", "n2", "n3");
         assertThat(namedBy(turns(1, both))).containsExactly("n3");
@@ -122,7 +122,7 @@ class BusyPrimaryTest {
                                 primary(
                                         "ANY 1 (n2,n3)",
                                         true,
-                                        sync("n2", at * 10 * MB),
+                                        sync("n2", at * 10L * MB),
                                         sync("n3", END)));
 
         assertThat(step)
@@ -148,8 +148,8 @@ class BusyPrimaryTest {
                                         primary(
                                                 "n2",
                                                 true,
-                                                sync("n2", at * 10 * MB),
-                                                async("n3", at * 20 * MB))))
+                                                sync("n2", at * 10L * MB),
+                                                async("n3", at * 20L * MB))))
                 .isEmpty();
     }
 
@@ -161,7 +161,7 @@ class BusyPrimaryTest {
     }
 
     private Answer.Primary slowN2(int at) {
-        return primary("n2", true, sync("n2", at * 10 * MB), async("n3", END));
+        return primary("n2", true, sync("n2", at * 10L * MB), async("n3", END));
     }
 
     private void cameUpJustNow() {

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Two uploads of one segment at the same time can damage it. So this waits while the former
  * leader runs, or the gap shrinks by itself. It also works from the newest segment backwards, while
- * every other archiver works forwards.
+ * every other archiver works forwards. The oldest ones wait until a leader that is only cut off has
+ * stopped its server.
  */
 public final class ArchiveCompletion {
     private static final Logger LOG = LoggerFactory.getLogger(ArchiveCompletion.class);
@@ -45,6 +46,9 @@ public final class ArchiveCompletion {
     private volatile boolean formerLeaderRuns;
     private volatile Optional<Cancellation> working = Optional.empty();
     private volatile boolean failing;
+    private volatile boolean doubtful;
+    private volatile boolean interrupted;
+    private volatile Duration ttl = Duration.ZERO;
 
     // the loop's context only
     private Optional<MemberName> formerLeader = Optional.empty();
@@ -63,11 +67,21 @@ public final class ArchiveCompletion {
         return working.isPresent() && !failing;
     }
 
+    /** Whether an upload has failed, so that the archive may have a damaged segment. */
+    boolean needsBackup() {
+        return doubtful;
+    }
+
+    void backupTaken() {
+        doubtful = false;
+    }
+
     /** Doesn't block. */
     public void afterTurn(Situation s) {
         if (s.otherLeads()) {
             formerLeader = s.cluster().leader();
         }
+        ttl = s.settings().timing().ttl();
         formerLeaderRuns =
                 s.cluster().members().keySet().stream()
                         .filter(name ->
@@ -79,7 +93,7 @@ public final class ArchiveCompletion {
                 && s.server().primary()
                 && working.isEmpty()
                 && s.timeline() > 1
-                && s.timeline() != timeline) {
+                && (s.timeline() != timeline || interrupted)) {
             timeline = s.timeline();
             begin(postgres.get(), timeline);
         }
@@ -98,6 +112,7 @@ public final class ArchiveCompletion {
                                 .log(
                                         "the WAL from before the promotion can't be archived, so the archive may have a gap. Take a new backup");
                     }
+                    interrupted = cancellation.cancelled();
                     working = Optional.empty();
                     wake.run();
                 });
@@ -132,14 +147,19 @@ public final class ArchiveCompletion {
         Deadline sinceOthers = Deadline.in(GIVE_UP);
         Deadline sinceProgress = sinceOthers;
         int pushed = 0;
+        boolean copied = false;
         while (!segments.names().isEmpty() && !archive.cancellation().cancelled()) {
+            boolean onlyOldest = segments.names().size() <= InheritedSegments.PARALLEL_UPLOADS;
+            Duration quiet =
+                    formerLeaderRuns ? FOR_RUNNING_LEADER : onlyOldest ? ttl : FOR_ABSENT_LEADER;
+            if (onlyOldest && !formerLeaderRuns && !copied) {
+                segments.keepCopies();
+                copied = true;
+            }
             if (segments.dropIfArchived(segments.names().getFirst(), archive)) {
                 sinceOthers = Deadline.in(GIVE_UP);
                 sinceProgress = sinceOthers;
-            } else if (sinceOthers
-                            .elapsed()
-                            .compareTo(formerLeaderRuns ? FOR_RUNNING_LEADER : FOR_ABSENT_LEADER)
-                    < 0) {
+            } else if (sinceOthers.elapsed().compareTo(quiet) < 0) {
                 Thread.sleep(STEP);
             } else if (pushNewest(segments, archive, sinceProgress)) {
                 sinceProgress = Deadline.in(GIVE_UP);
@@ -169,6 +189,7 @@ public final class ArchiveCompletion {
             }
             if (!failing) {
                 failing = true;
+                doubtful = true;
                 LOG.atWarn()
                         .addKeyValue("error", e.getMessage())
                         .log("can't archive the WAL that the former primary left; trying again");

@@ -167,7 +167,7 @@ final class ArchiveGap {
             }
             listed =
                     tool.archivedFiles(archive, name.substring(0, 16)).stream()
-                            .filter(file -> file.contains("-"))
+                            .filter(file -> file.contains("-") && !file.endsWith(".tmp"))
                             .map(file -> file.substring(0, file.indexOf('-')))
                             .collect(Collectors.toSet());
             if (!listed.contains(name)) {

@@ -80,7 +80,7 @@ final class Attempt {
     }
 
     /** Blocks. */
-    Outcome run(Order order, boolean createsStanza) {
+    Outcome run(Order order, boolean createsStanza, boolean archiveInDoubt) {
         try {
             if (createsStanza && !createStanza()) {
                 read();
@@ -90,7 +90,10 @@ final class Attempt {
             Optional<BackupType> due = Schedule.due(duty.settings(), read(stanza), clock.instant());
             boolean judges =
                     order instanceof Order.TakeWhatIsDue || order instanceof Order.OnlyWatch;
-            if (due.isEmpty() && judges && duty.leads() && needsNewStart(stanza)) {
+            if (due.isEmpty()
+                    && judges
+                    && duty.leads()
+                    && (archiveInDoubt || needsNewStart(stanza))) {
                 return take(BackupType.DIFF, stanza);
             }
             return switch (order) {

@@ -138,12 +138,16 @@ public final class Backups implements BackupControl {
         Attempt next = new Attempt(tool(current.settings()), current, clock::wall, newest);
         attempt = next;
         boolean createsStanza = current.leads() && !timetable.stanzaExists();
+        boolean archiveInDoubt = completion.needsBackup();
         Background.virtual("backup")
-                .call(() -> next.run(order, createsStanza), clock::execute)
+                .call(() -> next.run(order, createsStanza, archiveInDoubt), clock::execute)
                 .otherwise(failure -> new Outcome.Failed(failure.toString()))
                 .onSuccess(outcome -> {
                     attempt = null;
                     newest = next.newest();
+                    if (archiveInDoubt && outcome instanceof Outcome.Complete) {
+                        completion.backupTaken();
+                    }
                     log(outcome);
                     timetable.ended(outcome, clock.nanos());
                     if (duty == null || !duty.settings().equals(current.settings())) {

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -108,7 +109,8 @@ final class SliceApi {
     private Future<Reply> send(HttpMethod method, String tail, Buffer body) {
         Future<Reply> answer =
                 vertx.executeBlocking(() -> request(method, tail), false)
-                        .compose(options -> HostNames.open(vertx, client, options))
+                        .compose(options ->
+                                HostNames.open(vertx, client, Objects.requireNonNull(options)))
                         .compose(request ->
                                 request.send(body)
                                         .compose(response ->

@@ -18,6 +18,9 @@ import org.slf4j.LoggerFactory;
 record RedoSize(ServerSetup installation) {
     private static final Logger LOG = LoggerFactory.getLogger(RedoSize.class);
 
+    /** Each turn reads at most this many segments. */
+    private static final int SAMPLES = 16;
+
     /** In bytes; 0 for a standby, after a clean stop, and if it is unknown. */
     long of(LocalServer server) {
         if (server.control()
@@ -31,13 +34,27 @@ record RedoSize(ServerSetup installation) {
                     server.answer().orElse(null) instanceof LocalServer.Answer.Primary primary
                             ? primary.flushedLsn()
                             : server.running() ? Lsn.ZERO : startOfLastSegment(control);
-            return Math.max(0, end.bytesBeyond(control.redoLsn()));
+            return withoutPadding(control, Math.max(0, end.bytesBeyond(control.redoLsn())));
         } catch (IOException e) {
             LOG.atDebug()
                     .addKeyValue("error", e.toString())
                     .log("can't measure the WAL since the checkpoint");
             return 0;
         }
+    }
+
+    /** {@code archive_timeout} ends segments early, so a nearly idle server's are nearly empty. */
+    private long withoutPadding(ControlFile control, long distance) throws IOException {
+        long size = control.number("Bytes per WAL segment");
+        long segments = distance / size;
+        long samples = Math.min(SAMPLES, segments);
+        long used = 0;
+        for (long i = 0; i < samples; i++) {
+            Lsn position = new Lsn(control.redoLsn().bytes() + i * segments / samples * size);
+            String name = WalSegment.at(control.timeline(), position, size).name();
+            used += SegmentFile.usedBytes(installation.walDirectory().resolve(name)).orElse(size);
+        }
+        return samples == 0 ? distance : used / samples * segments + distance % size;
     }
 
     private Lsn startOfLastSegment(ControlFile control) throws IOException {

@@ -25,15 +25,10 @@ public final class WalCommand {
                 .in(dataDir);
     }
 
-    /**
-     * The same for a file that the server's archiver doesn't know. pgBackRest's asynchronous mode
-     * would take only the files that are marked for that archiver.
-     */
-    public static ProgramCall archivingCopy(String command, Path file, Path dataDir) {
+    /** The same for a file in another place. */
+    public static ProgramCall archiving(String command, Path file, Path dataDir) {
         String filled = fill(command, ClusterLinks.name(file), dataDir.relativize(file).toString());
-        return ProgramCall.of(List.of("/bin/sh", "-c", filled))
-                .in(dataDir)
-                .with("PGBACKREST_ARCHIVE_ASYNC", "n");
+        return ProgramCall.of(List.of("/bin/sh", "-c", filled)).in(dataDir);
     }
 
     /**

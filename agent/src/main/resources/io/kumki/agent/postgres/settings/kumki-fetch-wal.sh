@@ -119,16 +119,16 @@ measure() {
     valid=$(((0x${fork%/*} << 32) + 0x${fork#*/} - start))
 }
 
-# The server asks again if it finds the local file damaged. A promotion wouldn't, so it gets no
-# local file. The address on the last page tells a complete segment from a recycled one.
+# The server asks again if it finds the local file damaged, from the segment in which the record
+# begins. A promotion wouldn't ask again, so it gets no local file. The address on the last page
+# tells a complete segment from a recycled one.
 is_local() {
     [ ! -e promote ] && [ -s "pg_wal/$file" ] || return 1
-    { read -r offered <"$run.local"; } 2>/dev/null || offered=''
-    [ "$offered" != "$file" ] || return 1
+    { read -r offered <"$run.local"; } 2>/dev/null || offered=0
     measure "pg_wal/$file"
-    [ "$valid" -ge "$size" ] || return 1
+    [ "$start" -gt "$offered" ] && [ "$valid" -ge "$size" ] || return 1
     address=$(od -An -t x8 -j $((size - PAGE + 8)) -N 8 "pg_wal/$file") || return 1
-    [ $((0x${address##* })) -eq $((start + size - PAGE)) ] && echo "$file" >"$run.local"
+    [ $((0x${address##* })) -eq $((start + size - PAGE)) ] && echo "$start" >"$run.local"
 }
 
 # A former primary may have continued its timeline in the archive. PostgreSQL would replay that

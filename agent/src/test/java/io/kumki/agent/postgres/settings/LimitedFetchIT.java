@@ -141,11 +141,15 @@ class LimitedFetchIT {
                         .order(ByteOrder.nativeOrder())
                         .putLong(lastPage + 8, 0x1A_0020_0000L + lastPage);
         Files.write(wal.resolve("000000010000001A00000002"), segment.array());
+        segment.putLong(lastPage + 8, 0x1A_0030_0000L + lastPage);
         Files.write(wal.resolve("000000010000001A00000003"), segment.array());
+        Files.write(wal.resolve("000000010000001A00000004"), segment.array());
 
         assertThat(fetch(data, "000000010000001A00000002")).isEmpty();
+        assertThat(fetch(data, "000000010000001A00000003")).isEmpty();
         assertThat(fetch(data, "000000010000001A00000002")).hasValue("archived");
-        assertThat(fetch(data, "000000010000001A00000003"))
+        assertThat(fetch(data, "000000010000001A00000003")).hasValue("archived");
+        assertThat(fetch(data, "000000010000001A00000004"))
                 .as("a recycled file")
                 .hasValue("archived");
     }

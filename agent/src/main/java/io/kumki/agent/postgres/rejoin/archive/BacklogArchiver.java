@@ -183,10 +183,9 @@ public final class BacklogArchiver {
 
     /** Careful commands refuse a file that they archived just before the server was stopped. */
     private boolean archive(String command, Path file, Cancellation mine) throws IOException {
-
         ProgramRun run =
                 Programs.run(
-                        WalCommand.archivingCopy(command, file, dataDir())
+                        WalCommand.archiving(command, file, dataDir())
                                 .within(ReadySegments.ONE)
                                 .cancelledBy(mine));
         if (run.succeeded() || mine.cancelled()) {

@@ -14,6 +14,7 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -33,10 +35,8 @@ public final class InheritedSegments implements AutoCloseable {
     /** Each takes a file descriptor. */
     private static final int MOST = 1_000;
 
-    /**
-     * Parallel uploads end in any order, so one archived segment proves nothing about older ones.
-     */
-    private static final int ARCHIVED_IN_A_ROW = 8;
+    /** An archiver may upload this many at once, and they end in any order. */
+    public static final int PARALLEL_UPLOADS = 8;
 
     /** The commands by which the archive is written and read. */
     public record Archive(
@@ -91,7 +91,7 @@ public final class InheritedSegments implements AutoCloseable {
     public void dropArchived(Archive archive) throws IOException {
         int inARow = 0;
         for (String name : names().reversed()) {
-            if (inARow >= ARCHIVED_IN_A_ROW) {
+            if (inARow >= PARALLEL_UPLOADS) {
                 drop(name);
             } else {
                 inARow = dropIfArchived(name, archive) ? inARow + 1 : 0;
@@ -99,14 +99,37 @@ public final class InheritedSegments implements AutoCloseable {
         }
     }
 
+    /** A primary that died during a plain {@code cp} has left half a file, which doesn't count. */
     public boolean dropIfArchived(String name, Archive archive) throws IOException {
-        boolean archived =
-                ReadySegments.fetches(
-                        dataDir, archive.restoreCommand(), name, _ -> true, archive.cancellation());
-        if (archived) {
-            drop(name);
+        long size = source(name).size();
+        try {
+            boolean archived = fetches(name, archive, fetched -> Files.size(fetched) == size);
+            if (archived) {
+                drop(name);
+            }
+            return archived;
+        } finally {
+            DataRemoval.deleteTree(workDirectory);
         }
-        return archived;
+    }
+
+    private boolean fetches(String name, Archive archive, DirectoryStream.Filter<Path> test)
+            throws IOException {
+        return ReadySegments.fetchesTo(
+                workFile("fetched"),
+                dataDir,
+                archive.restoreCommand(),
+                name,
+                test,
+                archive.cancellation());
+    }
+
+    /** It fails if a restore has just moved the data directory away. */
+    private Path workFile(String name) throws IOException {
+        if (Files.notExists(workDirectory)) {
+            Files.createDirectory(workDirectory);
+        }
+        return workDirectory.resolve(name);
     }
 
     /**
@@ -116,17 +139,18 @@ public final class InheritedSegments implements AutoCloseable {
      * @throws IOException if the archive doesn't have it afterwards
      */
     public boolean push(String name, Archive archive) throws IOException {
-        Path copy = Files.createDirectories(workDirectory).resolve(name);
+        Path copy = workFile(name);
         try {
             boolean intact = copy(name, copy);
             if (intact) {
+                // Not cancelled, because a plain cp would leave half a file. pgBackRest's
+                // asynchronous mode would take only the files that are marked for the archiver.
                 ProgramRun run =
                         Programs.run(
-                                WalCommand.archivingCopy(archive.archiveCommand(), copy, dataDir)
-                                        .within(ReadySegments.ONE)
-                                        .cancelledBy(archive.cancellation()));
-                if (!ReadySegments.isThere(
-                        dataDir, archive.restoreCommand(), copy, archive.cancellation())) {
+                                WalCommand.archiving(archive.archiveCommand(), copy, dataDir)
+                                        .with("PGBACKREST_ARCHIVE_ASYNC", "n")
+                                        .within(ReadySegments.ONE));
+                if (!fetches(name, archive, ReadySegments.equalTo(copy))) {
                     throw new IOException(
                             run.succeeded()
                                     ? "restore_command doesn't return "
@@ -142,11 +166,27 @@ public final class InheritedSegments implements AutoCloseable {
         }
     }
 
-    private boolean copy(String name, Path target) throws IOException {
-        FileChannel source = files.get(name);
-        if (source == null) {
-            throw new IllegalArgumentException(name + " isn't open");
+    /** Replaces the open files with open copies, which the server can't overwrite. */
+    public void keepCopies() throws IOException {
+        try {
+            for (String name : names()) {
+                Path copy = workFile(name);
+                if (copy(name, copy)) {
+                    drop(name);
+                    files.put(name, FileChannel.open(copy));
+                }
+            }
+        } finally {
+            DataRemoval.deleteTree(workDirectory);
         }
+    }
+
+    private FileChannel source(String name) {
+        return Objects.requireNonNull(files.get(name), name);
+    }
+
+    private boolean copy(String name, Path target) throws IOException {
+        FileChannel source = source(name);
         try (FileChannel copy =
                 FileChannel.open(
                         target,

@@ -93,12 +93,11 @@ public final class ReadySegments {
     /** Whether the archive has this file with the same content. */
     static boolean isThere(Path dataDir, String restoreCommand, Path own, Cancellation cancellation)
             throws IOException {
-        return fetches(
-                dataDir,
-                restoreCommand,
-                ClusterLinks.name(own),
-                fetched -> Files.exists(own) && Files.mismatch(fetched, own) < 0,
-                cancellation);
+        return fetches(dataDir, restoreCommand, ClusterLinks.name(own), equalTo(own), cancellation);
+    }
+
+    static DirectoryStream.Filter<Path> equalTo(Path own) {
+        return fetched -> Files.exists(own) && Files.mismatch(fetched, own) < 0;
     }
 
     /** Whether the archive has a file of this name that passes the test. */
@@ -109,10 +108,26 @@ public final class ReadySegments {
             DirectoryStream.Filter<Path> test,
             Cancellation cancellation)
             throws IOException {
-        // several threads may ask at once
-        String target = "pg_wal/" + FETCHED + "." + name;
-        Path fetched = dataDir.resolve(target);
-        String command = WalCommand.fill(restoreCommand, name, target);
+        return fetchesTo(
+                dataDir.resolve("pg_wal").resolve(FETCHED),
+                dataDir,
+                restoreCommand,
+                name,
+                test,
+                cancellation);
+    }
+
+    /** The same for a caller that may run beside others. It removes the fetched file again. */
+    static boolean fetchesTo(
+            Path fetched,
+            Path dataDir,
+            String restoreCommand,
+            String name,
+            DirectoryStream.Filter<Path> test,
+            Cancellation cancellation)
+            throws IOException {
+        String command =
+                WalCommand.fill(restoreCommand, name, dataDir.relativize(fetched).toString());
         try {
             ProgramRun run =
                     Programs.run(

@@ -4,6 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataModes;
+import io.kumki.agent.postgres.process.DetachedArchiver;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -202,6 +203,7 @@ public final class Rewind {
                 new ReadOnlyFiles(file -> source.mayHave(dataDir.relativize(file)))) {
             readOnly.makeWritable(dataDir);
             try {
+                DetachedArchiver.end(dataDir);
                 own.keep(programs, OwnFiles.Logs.MOVED);
                 if (!own.keepUnarchived()
                         && archive.lacksSegments(programs, current, cancellation)) {
