@@ -94,15 +94,16 @@ class IdleDataIT {
         assertKept(server, work, PAUSED);
     }
 
-    /** Runs the real program, and exits only when the test removes the file {@code waits}. */
+    /** Runs the real program, and reports only when the test removes the file {@code waits}. */
     private Path waiting(String program, String arguments) throws IOException {
         String path = TestServer.binDir().map(bin -> bin + ":").orElse("") + "$PATH";
         String text =
                 """
                 #!/bin/sh
-                PATH=%s %s %s || exit
+                output=$(PATH=%s %s %s 2>&1) || { echo "$output" >&2; exit 1; }
                 touch %4$s
                 while [ -e %4$s ]; do sleep 0.05; done
+                echo "$output" >&2
                 """
                         .formatted(path, program, arguments, base.resolve("waits"));
         Path script = Files.writeString(base.resolve("waiting-" + program), text);
