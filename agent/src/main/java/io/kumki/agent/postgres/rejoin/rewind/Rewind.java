@@ -4,7 +4,6 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataModes;
-import io.kumki.agent.postgres.process.DetachedArchiver;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;

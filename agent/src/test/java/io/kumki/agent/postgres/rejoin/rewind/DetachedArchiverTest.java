@@ -1,4 +1,4 @@
-package io.kumki.agent.postgres.process;
+package io.kumki.agent.postgres.rejoin.rewind;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.kumki.agent.postgres.process;
+package io.kumki.agent.postgres.rejoin.rewind;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -9,12 +9,12 @@ import java.util.stream.Stream;
  * The process of pgBackRest's asynchronous mode. It outlives its server, and keeps reading the WAL
  * directory. So it could archive a segment that a rewind has just emptied.
  */
-public final class DetachedArchiver {
+final class DetachedArchiver {
 
     private DetachedArchiver() {}
 
     /** Kills it and its workers, which leaves only a temporary file in the archive. It blocks. */
-    public static void end(Path dataDir) throws IOException {
+    static void end(Path dataDir) throws IOException {
         List<Path> names = List.of(dataDir, dataDir.toRealPath());
         ProcessHandle.allProcesses()
                 .filter(process -> readsFrom(names, process))
