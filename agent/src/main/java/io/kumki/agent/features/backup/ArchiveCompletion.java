@@ -62,14 +62,19 @@ public final class ArchiveCompletion {
         this.wake = wake;
     }
 
-    /** Whether the archive may have a gap that will close without a backup. */
-    boolean isUnderWay() {
-        return working.isPresent() && !failing;
+    enum State {
+        /** A gap may still close without a backup. */
+        UNDER_WAY,
+        /** An upload has failed, so the archive may have a damaged segment. */
+        NEEDS_BACKUP,
+        SETTLED
     }
 
-    /** Whether an upload has failed, so that the archive may have a damaged segment. */
-    boolean needsBackup() {
-        return doubtful;
+    State state() {
+        if (doubtful) {
+            return State.NEEDS_BACKUP;
+        }
+        return working.isPresent() && !failing ? State.UNDER_WAY : State.SETTLED;
     }
 
     void backupTaken() {

@@ -29,7 +29,7 @@ final class Attempt {
 
         record OnlyWatch() implements Order {}
 
-        /** Just after a promotion, when it is too early to judge the archive. */
+        /** After a promotion, a backup's checkpoint would delay the protection of commits. */
         record OnlyRead() implements Order {}
 
         /** A backup that an operator has requested. */
@@ -80,7 +80,7 @@ final class Attempt {
     }
 
     /** Blocks. */
-    Outcome run(Order order, boolean createsStanza, boolean archiveInDoubt) {
+    Outcome run(Order order, boolean createsStanza, ArchiveCompletion.State completion) {
         try {
             if (createsStanza && !createStanza()) {
                 read();
@@ -90,10 +90,7 @@ final class Attempt {
             Optional<BackupType> due = Schedule.due(duty.settings(), read(stanza), clock.instant());
             boolean judges =
                     order instanceof Order.TakeWhatIsDue || order instanceof Order.OnlyWatch;
-            if (due.isEmpty()
-                    && judges
-                    && duty.leads()
-                    && (archiveInDoubt || needsNewStart(stanza))) {
+            if (due.isEmpty() && judges && duty.leads() && needsNewStart(stanza, completion)) {
                 return take(BackupType.DIFF, stanza);
             }
             return switch (order) {
@@ -126,10 +123,15 @@ final class Attempt {
     }
 
     /** Whether the newest backup and the archive don't lead to the present data. */
-    private boolean needsNewStart(JsonNode stanza) throws IOException {
+    private boolean needsNewStart(JsonNode stanza, ArchiveCompletion.State completion)
+            throws IOException {
         String label = newest.orElseThrow().label();
-        if (!ArchiveGap.precedesFailoversOnly(tool, stanza, label, duty.timeline())) {
+        if (completion == ArchiveCompletion.State.NEEDS_BACKUP
+                || !ArchiveGap.precedesFailoversOnly(tool, stanza, label, duty.timeline())) {
             return true;
+        }
+        if (completion == ArchiveCompletion.State.UNDER_WAY) {
+            return false;
         }
         gap = ArchiveGap.find(tool, stanza, label, duty.timeline());
         gap.ifPresent(segment ->

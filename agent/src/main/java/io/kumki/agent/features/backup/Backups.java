@@ -52,7 +52,7 @@ public final class Backups implements BackupControl {
     private final Timetable timetable = new Timetable();
     private @Nullable Duty duty;
     private @Nullable Attempt attempt;
-    private boolean postponed;
+    private Waits waits = new Waits(false, ArchiveCompletion.State.SETTLED);
     private Optional<Request> request = Optional.empty();
     private Optional<Stored> newest = Optional.empty();
 
@@ -88,14 +88,13 @@ public final class Backups implements BackupControl {
         }
         if (now.isPresent()) {
             adopt(now.get());
-            // a backup's checkpoint would delay the protection of commits, and the gap may close
-            boolean early =
-                    now.get().leads() && (PromotionCheckpoint.isDue(s) || completion.isUnderWay());
+            boolean early = now.get().leads() && PromotionCheckpoint.isDue(s);
             if (attempt == null) {
-                if (postponed && !early) {
+                Waits present = new Waits(early, completion.state());
+                if (!present.equals(waits)) {
                     timetable.hurry();
                 }
-                postponed = early;
+                waits = present;
                 timetable
                         .next(now.get(), s.nowNanos())
                         .ifPresent(order -> begin(now.get(), early ? new Order.OnlyRead() : order));
@@ -103,6 +102,9 @@ public final class Backups implements BackupControl {
         }
         published = wanted.map(_ -> currentStatus());
     }
+
+    /** What holds a backup back. After a change, the next attempt begins at once. */
+    private record Waits(boolean forCheckpoint, ArchiveCompletion.State completion) {}
 
     private void endDuty() {
         duty = null;
@@ -138,14 +140,15 @@ public final class Backups implements BackupControl {
         Attempt next = new Attempt(tool(current.settings()), current, clock::wall, newest);
         attempt = next;
         boolean createsStanza = current.leads() && !timetable.stanzaExists();
-        boolean archiveInDoubt = completion.needsBackup();
+        ArchiveCompletion.State archive = completion.state();
         Background.virtual("backup")
-                .call(() -> next.run(order, createsStanza, archiveInDoubt), clock::execute)
+                .call(() -> next.run(order, createsStanza, archive), clock::execute)
                 .otherwise(failure -> new Outcome.Failed(failure.toString()))
                 .onSuccess(outcome -> {
                     attempt = null;
                     newest = next.newest();
-                    if (archiveInDoubt && outcome instanceof Outcome.Complete) {
+                    if (archive == ArchiveCompletion.State.NEEDS_BACKUP
+                            && outcome instanceof Outcome.Complete) {
                         completion.backupTaken();
                     }
                     log(outcome);
