@@ -213,13 +213,13 @@ public final class Agent {
         manager.reloading();
         return Background.platform("reload")
                 .call(this::readAgain, parts.clock::execute)
-                .andThen(read -> {
-                    if (read.failed()) {
-                        refuseReload(read.cause());
-                    } else if (!ending) {
-                        apply(read.result());
+                .map(fresh -> {
+                    if (!ending) {
+                        apply(fresh);
                     }
-                });
+                    return fresh;
+                })
+                .onFailure(this::refuseReload);
     }
 
     /** It blocks, because the files and the log may be on a volume that hangs. */
@@ -244,13 +244,8 @@ public final class Agent {
     }
 
     private void apply(Fresh fresh) {
-        try {
-            if (parts.store instanceof EtcdClusterStore etcd) {
-                etcd.reconfigure(fresh.config().etcd().toConfig());
-            }
-        } catch (IllegalArgumentException e) {
-            refuseReload(e);
-            return;
+        if (parts.store instanceof EtcdClusterStore etcd) {
+            etcd.reconfigure(fresh.config().etcd().toConfig());
         }
         parts.reconfigure(fresh.config(), fresh.peerTls());
         if (parts.hasForeignData()) {
