@@ -810,7 +810,6 @@ public final class Situations {
         return this;
     }
 
-    /** So much room on the WAL volume. */
     public Situations citus() {
         citus = true;
         return this;
@@ -822,6 +821,7 @@ public final class Situations {
         return this;
     }
 
+    /** So much room on the WAL volume. */
     public Situations walRoom(long freeBytes) {
         health =
                 new Health(

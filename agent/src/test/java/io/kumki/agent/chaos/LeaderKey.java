@@ -74,7 +74,6 @@ final class LeaderKey {
     }
 
     private static boolean free(ChaosEtcd member, JsonNode sync) {
-
         String request =
                 """
                 {"compare": [{"key": "%1$s", "target": "MOD", "mod_revision": %2$s},

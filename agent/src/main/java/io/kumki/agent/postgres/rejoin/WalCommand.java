@@ -21,8 +21,7 @@ public final class WalCommand {
      * shell in the data directory.
      */
     public static ProgramCall archiving(String command, String segment, Path dataDir) {
-        return ProgramCall.of(List.of("/bin/sh", "-c", fill(command, segment, "pg_wal/" + segment)))
-                .in(dataDir);
+        return archiving(command, dataDir.resolve("pg_wal").resolve(segment), dataDir);
     }
 
     /** The same for a file in another place. */
