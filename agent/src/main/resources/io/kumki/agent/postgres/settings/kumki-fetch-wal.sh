@@ -133,12 +133,14 @@ is_local() {
 
 # A former primary may have continued its timeline in the archive. PostgreSQL would replay that
 # past the fork, as long as the archive lacks the next timeline's first segment.
+# The cut copy would replace the local file. If that reaches the fork too, the server may have
+# replayed more of it, and pg_rewind needs that part.
 cut_at_fork() {
     [ "$timeline" != "$newest" ] || return 0
     measure "$whole"
     [ "$valid" -lt "$size" ] || return 0
-    if [ "$valid" -gt 0 ] && truncate -s "$valid" "$whole" &&
-        head -c $((size - valid)) /dev/zero >>"$whole"; then
+    if [ "$valid" -gt 0 ] && ! cmp -s -n "$valid" "$whole" "pg_wal/$file" &&
+        truncate -s "$valid" "$whole" && head -c $((size - valid)) /dev/zero >>"$whole"; then
         return 0
     fi
     rm -f "$whole"

@@ -6,7 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.kumki.agent.postgres.ServerFixture;
+import io.kumki.agent.postgres.process.ShutdownListener;
+import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.ha.model.StandbyTarget;
 import io.kumki.ha.model.Upstream;
 import java.io.IOException;
@@ -54,6 +57,7 @@ class LateSegmentsIT {
         old.sql(
                 "INSERT INTO public.t VALUES (1)",
                 "SELECT pg_switch_wal()",
+                "CHECKPOINT",
                 "INSERT INTO public.t VALUES (2)");
         awaitRows(next, "1,2");
         expectDone(next.server.promote(LIMIT, new Cancellation()));
@@ -86,6 +90,25 @@ class LateSegmentsIT {
         expectDone(absent.server.promote(LIMIT, new Cancellation()));
 
         assertThat(absent.query(ROWS)).isEqualTo("1,2");
+    }
+
+    @Test
+    void oneThatHasReplayedPastTheForkCanBeRewoundAfterAFailedStart() {
+        start(absent, StandbyTarget.of(upstream(old).orElseThrow()));
+        awaitRows(absent, "1,2,99");
+        absent.sql("CHECKPOINT");
+        expectDone(absent.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
+        var target = new StandbyTarget(StandbyTarget.Source.MEMBER, upstream(next), archive());
+        assertThat(
+                        ServerFixture.await(
+                                absent.server.startAsStandby(target, LIMIT, new Cancellation())))
+                .isInstanceOf(OperationResult.Failed.class);
+
+        expectDone(next.server.checkpoint());
+        expectDone(absent.server.rewind(upstream(next).orElseThrow(), new Cancellation()));
+
+        start(absent, target);
+        awaitRows(absent, "1,2,3");
     }
 
     /** The old primary's WAL directory serves as the archive. */

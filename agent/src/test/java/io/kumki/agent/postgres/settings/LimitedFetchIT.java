@@ -131,6 +131,21 @@ class LimitedFetchIT {
     }
 
     @Test
+    void aLocalSegmentThatReachesTheForkIsNotReplaced(@TempDir Path data) throws IOException {
+        Path wal = Files.createDirectory(data.resolve("pg_wal"));
+        Files.writeString(wal.resolve("00000002.history"), "1\t0/100005\tnone\n");
+        Files.writeString(data.resolve("archived"), "w".repeat(1 << 20));
+        assertThat(fetch(data, "000000020000000000000002")).isPresent();
+        String segment = "000000010000000000000001";
+
+        Files.writeString(wal.resolve(segment), "wwww" + "\0".repeat((1 << 20) - 4));
+        assertThat(fetch(data, segment)).hasValue("wwwww" + "\0".repeat((1 << 20) - 5));
+
+        Files.writeString(wal.resolve(segment), "wwwwww" + "\0".repeat((1 << 20) - 6));
+        assertThat(fetch(data, segment)).isEmpty();
+    }
+
+    @Test
     void aCompleteLocalSegmentIsFetchedOnlyAtTheSecondRequest(@TempDir Path data)
             throws IOException {
         Path wal = Files.createDirectory(data.resolve("pg_wal"));
