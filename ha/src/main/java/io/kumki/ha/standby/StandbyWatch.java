@@ -1,8 +1,11 @@
 package io.kumki.ha.standby;
 
+import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.history.Comparison;
 import io.kumki.ha.history.Following;
 import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.Rejoin;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.StandbyMemory;
@@ -80,11 +83,22 @@ public final class StandbyWatch {
         if (!(s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby)) {
             return rejoin;
         }
-        // a match says nothing about a timeline that arrived after the comparison
-        boolean moved = rejoin.timelineLast() != 0 && standby.timeline() > rejoin.timelineLast();
+        // a match says nothing about a timeline that arrived after the comparison, or WAL past the
+        // fork
+        boolean moved =
+                (rejoin.timelineLast() != 0 && standby.timeline() > rejoin.timelineLast())
+                        || passedFork(s, standby, rejoin.replayedLast());
         boolean matched = rejoin.verdict().filter(Comparison::isMatch).isPresent();
         Rejoin current = moved && matched ? rejoin.withoutVerdict() : rejoin;
         return ofStandby(s, standby, current).withTimelineSeen(standby.timeline());
+    }
+
+    private static boolean passedFork(Situation s, LocalServer.Answer.Standby standby, Lsn before) {
+        return s.cluster().history().entries().stream()
+                .filter(entry -> entry.timeline() == standby.timeline())
+                .map(TimelineHistory.Entry::switchLsn)
+                .anyMatch(fork ->
+                        before.compareTo(fork) <= 0 && standby.replayedLsn().compareTo(fork) > 0);
     }
 
     private static Rejoin ofStandby(
@@ -101,7 +115,10 @@ public final class StandbyWatch {
                     ? Rejoin.FRESH.withRetryAtNanos(rejoin.retryAtNanos())
                     : rejoin.withStalledSince(OptionalLong.empty());
         }
-        Rejoin looked = rejoin.withReplayedLast(standby.replayedLsn());
+        // a running comparison may have read an earlier position
+        boolean compares =
+                s.ongoing().filter(it -> it.operation() instanceof Operation.Assess).isPresent();
+        Rejoin looked = compares ? rejoin : rejoin.withReplayedLast(standby.replayedLsn());
         boolean progress =
                 rejoin.stalledSinceNanos().isPresent()
                         && standby.replayedLsn().compareTo(rejoin.replayedLast()) > 0;
