@@ -93,7 +93,7 @@ class LateSegmentsIT {
     }
 
     @Test
-    void oneThatHasReplayedPastTheForkCanBeRewoundAfterAFailedStart() {
+    void itCanBeRewoundAfterReplayPastTheForkAndAFailedStart() {
         start(absent, StandbyTarget.of(upstream(old).orElseThrow()));
         awaitRows(absent, "1,2,99");
         absent.sql("CHECKPOINT");
