@@ -1,7 +1,7 @@
 package io.kumki.ha.standby;
 
 import io.kumki.dcs.cluster.Lsn;
-import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.cluster.Ranking;
 import io.kumki.ha.history.Comparison;
 import io.kumki.ha.history.Following;
 import io.kumki.ha.model.LocalServer;
@@ -83,8 +83,7 @@ public final class StandbyWatch {
         if (!(s.server().answer().orElse(null) instanceof LocalServer.Answer.Standby standby)) {
             return rejoin;
         }
-        // a match says nothing about a timeline that arrived after the comparison, or WAL past the
-        // fork
+        // a match says nothing about a later timeline, or about WAL past the fork
         boolean moved =
                 (rejoin.timelineLast() != 0 && standby.timeline() > rejoin.timelineLast())
                         || passedFork(s, standby, rejoin.replayedLast());
@@ -94,11 +93,9 @@ public final class StandbyWatch {
     }
 
     private static boolean passedFork(Situation s, LocalServer.Answer.Standby standby, Lsn before) {
-        return s.cluster().history().entries().stream()
-                .filter(entry -> entry.timeline() == standby.timeline())
-                .map(TimelineHistory.Entry::switchLsn)
-                .anyMatch(fork ->
-                        before.compareTo(fork) <= 0 && standby.replayedLsn().compareTo(fork) > 0);
+        Lsn replayed = standby.replayedLsn();
+        Lsn shared = new Ranking(s.cluster(), s.settings()).position(standby.timeline(), replayed);
+        return before.compareTo(shared) <= 0 && shared.compareTo(replayed) < 0;
     }
 
     private static Rejoin ofStandby(
