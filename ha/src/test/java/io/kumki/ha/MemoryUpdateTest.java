@@ -276,6 +276,25 @@ class MemoryUpdateTest {
                 .isEmpty();
     }
 
+    /** The agent itself restarts a standby that has received nothing for 30 s. */
+    @Test
+    void aStandstillOutlivesARestartAndAMissedAnswer() {
+        Answer.Standby behind = Situations.standbyAnswer(900, false);
+        Memory before = turn(turn(Memory.FRESH, behind, 0), behind, 29);
+        for (Postmaster state : Postmaster.values()) {
+            Situation silent = standby().mute(state).memory(_ -> before).get();
+            Memory during = MemoryUpdate.refresh(silent);
+            assertThat(StandstillCheck.lasting(silent.withMemory(during))).isEmpty();
+
+            Memory after = turn(during, behind, 33);
+            assertThat(StandstillCheck.lasting(standby().answers(behind).memory(_ -> after).get()))
+                    .as("after %s", state)
+                    .hasValue(ofSeconds(33));
+            Memory moved = turn(during, Situations.standbyAnswer(1000, true), 33);
+            assertThat(moved.standby().standstill()).isEmpty();
+        }
+    }
+
     /** A WAL receiver says that it streams until it is told that the log it wants is gone. */
     @Test
     void aStreamThatBringsNothingDoesNotEndAStall() {

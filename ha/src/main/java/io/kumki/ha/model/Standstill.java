@@ -9,7 +9,7 @@ import io.kumki.dcs.cluster.Lsn;
  * @param received position when it last moved
  * @param replayed position when it last moved
  * @param sinceNanos when both stopped changing while the leader was ahead
- * @param seenNanos when that was last seen: what wasn't looked at doesn't count
+ * @param seenNanos when that was last seen; the time since then doesn't count yet
  */
 public record Standstill(Lsn received, Lsn replayed, long sinceNanos, long seenNanos) {
 

@@ -12,8 +12,14 @@ public final class StandstillCheck {
 
     private StandstillCheck() {}
 
-    /** What a turn shows; empty if this member doesn't stand still. */
+    /**
+     * What a turn shows; empty if this member doesn't stand still. A restart or a missed answer is
+     * no progress, so it doesn't end a standstill.
+     */
     static Optional<Standstill> look(Situation s) {
+        if (s.server().answer().isEmpty()) {
+            return s.memory().standby().standstill();
+        }
         return lacking(s)
                 .map(standby ->
                         s.memory()
