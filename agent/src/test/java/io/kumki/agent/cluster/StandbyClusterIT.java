@@ -147,9 +147,11 @@ class StandbyClusterIT {
         try (Connection client = poolers.connect(second)) {
             TestPoolers.query(client, "BEGIN");
             String before = TestPoolers.query(client, startTime);
+            // by default, the hold begins only after a wait for this transaction
+            String atOnce = "{\"max_wait\": 0}";
             FutureTask<Integer> restart =
-                    new FutureTask<>(
-                            () -> first.send("POST", "/restart", "{}").orElseThrow().statusCode());
+                    new FutureTask<>(() ->
+                            first.send("POST", "/restart", atOnce).orElseThrow().statusCode());
             Thread.ofVirtual().start(restart);
             poolers.await(second, "state", "held");
             TestPoolers.query(client, "COMMIT");
