@@ -23,13 +23,14 @@ import org.junit.jupiter.api.TestMethodOrder;
 class RepeatedFailoverIT {
 
     private static final int ROUNDS = Integer.getInteger("failover.rounds", 2);
+    private static final int TTL = 20;
     private static final Duration SOON = Duration.ofSeconds(40);
 
     private TestCluster cluster;
 
     @BeforeAll
     void start() {
-        cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(20));
+        cluster = TestCluster.start(3, TestCluster.Settings.USUAL.withTtl(TTL));
     }
 
     @AfterAll
@@ -96,7 +97,8 @@ class RepeatedFailoverIT {
         int timeline = timeline(former);
         former.stop();
         next.start();
-        assertThat(cluster.awaitLeader(SOON)).isSameAs(next);
+        // it first waits two leases for the member that stopped cleanly with more WAL
+        assertThat(cluster.awaitLeader(SOON.plusSeconds(2 * TTL))).isSameAs(next);
         next.execute("INSERT INTO whose VALUES ('next')");
         assertThat(timeline(next)).isEqualTo(timeline);
         assertThat(history(next, timeline)).isEqualTo(history(former, timeline));
