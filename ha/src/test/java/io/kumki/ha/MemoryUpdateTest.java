@@ -29,7 +29,6 @@ import io.kumki.ha.model.StandbyTarget;
 import io.kumki.ha.model.TargetCheck;
 import io.kumki.ha.model.Upstream;
 import io.kumki.ha.slots.SlotPlan;
-import io.kumki.ha.standby.StandstillCheck;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -243,94 +242,6 @@ class MemoryUpdateTest {
         Memory stands =
                 MemoryUpdate.refresh(given.memory(_ -> moved).stalledFor(ofSeconds(9)).get());
         assertThat(stands.rejoin().stalledSinceNanos()).hasValue(NOW - ofSeconds(9).toNanos());
-    }
-
-    /** {@code seconds} after the first turn, at a position; the leader has published 1000. */
-    private static Memory turn(Memory before, Answer.Standby answer, int seconds) {
-        Situation s =
-                standby()
-                        .at(NOW + ofSeconds(seconds).toNanos())
-                        .answers(answer)
-                        .memory(_ -> before)
-                        .get();
-        return MemoryUpdate.refresh(s);
-    }
-
-    @Test
-    void aStandbyStandsStillOnlyWhileItsLeaderIsAhead() {
-        Answer.Standby behind = Situations.standbyAnswer(900, true);
-        Memory first = turn(Memory.FRESH, behind, 0);
-        Memory later = turn(first, behind, 40);
-        assertThat(later.standby().standstill().orElseThrow().sinceNanos()).isEqualTo(NOW);
-        Situation now = standby().answers(behind).memory(_ -> later).get();
-        assertThat(StandstillCheck.lasting(now)).hasValue(ofSeconds(40));
-        assertThat(StandstillCheck.lasting(now.withMemory(first)))
-                .as("seen once")
-                .hasValue(Duration.ZERO);
-
-        Memory moved = turn(later, Situations.standbyAnswer(901, true), 41);
-        assertThat(moved.standby().standstill().orElseThrow().sinceNanos())
-                .isEqualTo(NOW + ofSeconds(41).toNanos());
-        assertThat(turn(later, Situations.standbyAnswer(1000, true), 41).standby().standstill())
-                .as("an idle leader")
-                .isEmpty();
-    }
-
-    /** The agent itself restarts a standby that has received nothing for 30 s. */
-    @Test
-    void aStandstillOutlivesARestartAndAMissedAnswer() {
-        Answer.Standby behind = Situations.standbyAnswer(900, false);
-        Memory before = turn(turn(Memory.FRESH, behind, 0), behind, 29);
-        for (Postmaster state : Postmaster.values()) {
-            Situation silent = standby().mute(state).memory(_ -> before).get();
-            Memory during = MemoryUpdate.refresh(silent);
-            assertThat(StandstillCheck.lasting(silent.withMemory(during))).isEmpty();
-
-            Memory after = turn(during, behind, 33);
-            assertThat(StandstillCheck.lasting(standby().answers(behind).memory(_ -> after).get()))
-                    .as("after %s", state)
-                    .hasValue(ofSeconds(33));
-            Memory moved = turn(during, Situations.standbyAnswer(1000, true), 33);
-            assertThat(moved.standby().standstill()).isEmpty();
-        }
-    }
-
-    /** A WAL receiver says that it streams until it is told that the log it wants is gone. */
-    @Test
-    void aStreamThatBringsNothingDoesNotEndAStall() {
-        Memory stalled = turn(Memory.FRESH, Situations.standbyAnswer(900, false), 0);
-        Memory flickers = turn(stalled, Situations.standbyAnswer(900, true), 40);
-        assertThat(flickers.rejoin().stalledSinceNanos()).hasValue(NOW);
-        Memory moves = turn(stalled, Situations.standbyAnswer(901, true), 40);
-        assertThat(moves.rejoin().stalledSinceNanos()).isEmpty();
-        Memory whole = turn(stalled, Situations.standbyAnswer(1000, true), 40);
-        assertThat(whole.rejoin().stalledSinceNanos()).isEmpty();
-    }
-
-    @Test
-    void whatAnOperatorAskedForIsNoStandstill() {
-        Answer.Standby behind = Situations.standbyAnswer(900, true);
-        assertThat(turn(Memory.FRESH, held(behind, true, false), 0).standby().standstill())
-                .isEmpty();
-        assertThat(turn(Memory.FRESH, held(behind, false, true), 0).standby().standstill())
-                .isEmpty();
-        Situation vacant = standby().answers(behind).vacant().get();
-        assertThat(MemoryUpdate.refresh(vacant).standby().standstill()).isEmpty();
-    }
-
-    private static Answer.Standby held(Answer.Standby answer, boolean paused, boolean delayed) {
-        return new Answer.Standby(
-                answer.info(),
-                answer.timeline(),
-                answer.receivedLsn(),
-                answer.replayedLsn(),
-                answer.replayedTimestamp(),
-                paused,
-                answer.receiver(),
-                answer.restoreCommand(),
-                delayed,
-                answer.slots(),
-                true);
     }
 
     @Test

@@ -17,7 +17,9 @@ public record Standstill(Lsn received, Lsn replayed, long sinceNanos, long seenN
         return new Standstill(received, replayed, sinceNanos, nanos);
     }
 
+    /** A restart sets the received position back, which is no progress. */
     public boolean matches(LocalServer.Answer.Standby standby) {
-        return standby.receivedLsn().equals(received) && standby.replayedLsn().equals(replayed);
+        return standby.replayedLsn().equals(replayed)
+                && standby.receivedLsn().compareTo(received.max(replayed)) <= 0;
     }
 }

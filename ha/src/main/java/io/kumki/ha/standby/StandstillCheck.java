@@ -35,7 +35,7 @@ public final class StandstillCheck {
                                                 s.nowNanos())));
     }
 
-    /** How long the standstill has lasted; empty as soon as the server shows another position. */
+    /** How long the standstill has lasted; empty as soon as the server shows progress. */
     public static Optional<Duration> lasting(Situation s) {
         return lacking(s)
                 .flatMap(standby ->
