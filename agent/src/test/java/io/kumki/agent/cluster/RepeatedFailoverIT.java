@@ -97,7 +97,7 @@ class RepeatedFailoverIT {
         int timeline = timeline(former);
         former.stop();
         next.start();
-        // it first waits two leases for the member that stopped cleanly with more WAL
+        // for twice the ttl, it waits for the member that stopped cleanly with more WAL
         assertThat(cluster.awaitLeader(SOON.plusSeconds(2 * TTL))).isSameAs(next);
         next.execute("INSERT INTO whose VALUES ('next')");
         assertThat(timeline(next)).isEqualTo(timeline);
