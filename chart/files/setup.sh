@@ -11,7 +11,8 @@ role() { # NAME ATTRIBUTES
 # A password that works is left alone, because setting it again would disconnect the role's pooled clients.
 password() { # ROLE FILE [DATABASE]
     local password stored
-    password=$(<"$2")
+    # An editor may have added a Windows line end, or further lines.
+    password=$(head -n 1 "$2" | tr -d '\r')
     [ -n "$password" ] || { echo "$2 is empty; put the password of $1 there" >&2; exit 1; }
     stored=$(sql -v name="$1" <<<"SELECT rolpassword IS NOT NULL FROM pg_authid WHERE rolname = :'name'")
     if [ "$stored" = f ] || ! PGPASSWORD=$password sql -U "$1" -d "${3:-$PGDATABASE}" -c '' 2>/dev/null; then

@@ -8,6 +8,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.agent.features.backup.ArchiveCompletion;
 import io.kumki.agent.features.backup.Backups;
+import io.kumki.agent.features.backup.RepositoryMemory;
 import io.kumki.agent.features.backup.recover.MemberRepository;
 import io.kumki.agent.features.backup.verify.Verifications;
 import io.kumki.agent.features.certificates.CertificateWatch;
@@ -17,12 +18,14 @@ import io.kumki.agent.features.citus.commits.CommitBarrier;
 import io.kumki.agent.features.citus.commits.CommitKeeper;
 import io.kumki.agent.features.dump.Dumps;
 import io.kumki.agent.features.health.ClusterHealth;
+import io.kumki.agent.features.health.Fitness;
 import io.kumki.agent.features.health.InstalledVersions;
 import io.kumki.agent.features.health.LocalFacts;
 import io.kumki.agent.features.health.PendingSteps;
 import io.kumki.agent.features.health.RosterKeeper;
 import io.kumki.agent.features.health.SelfTestPlans;
 import io.kumki.agent.features.health.VerifiedKeeper;
+import io.kumki.agent.features.health.VolumeMemory;
 import io.kumki.agent.features.image.ImageDuties;
 import io.kumki.agent.features.kubernetes.EndpointSlices;
 import io.kumki.agent.features.kubernetes.EtcdZones;
@@ -51,6 +54,7 @@ import io.kumki.restapi.HealthControl;
 import io.kumki.restapi.NodeView;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -86,6 +90,8 @@ final class AgentFeatures {
     private final ArchiveCompletion completion;
     private final Backups backups;
     private final Dumps dumps;
+    private final Fitness fitness;
+    private final VolumeMemory volume;
     private final AgentProcedures procedures;
     private final CertificateWatch certificates;
 
@@ -124,7 +130,16 @@ final class AgentFeatures {
         transactions = new OpenTransactions(postgres, clock::nanos);
         verifications = new Verifications(this::backupSettings, postgres, clock);
         completion = new ArchiveCompletion(postgres, () -> clock.execute(core::wake));
-        backups = new Backups(this::backupSettings, postgres, clock, verifications, completion);
+        backups =
+                new Backups(
+                        this::backupSettings,
+                        postgres,
+                        clock,
+                        verifications,
+                        completion,
+                        new RepositoryMemory(core.store));
+        fitness = new Fitness(core::wake);
+        volume = new VolumeMemory(core.store, postgres);
         dumps = new Dumps(core::node, postgres, core.peers::takesDumps, clock);
         procedures = new AgentProcedures(vertx, core, citus);
         certificates =
@@ -155,6 +170,8 @@ final class AgentFeatures {
                 withEtcd(new MemberHosts()::afterTurn),
                 withEtcd(new RosterKeeper(core.store)::afterTurn),
                 withEtcd(new VerifiedKeeper(core.store, verifications::status)::afterTurn),
+                withEtcd(volume::afterTurn),
+                withEtcd(fitness::afterTurn),
                 always(new RewindGrants(postgres)::afterTurn),
                 always(procedures.rollingRestarter()),
                 always(new PasswordWatch(postgres, core.configuration::usePasswords, clock)),
@@ -212,7 +229,7 @@ final class AgentFeatures {
                 .with(balancers)
                 .with(dumps)
                 .with(certificates)
-                .withHealth(view -> health(view, new PendingSteps(configFile)));
+                .withHealth(view -> health(view, new PendingSteps(configFile, volume::missing)));
     }
 
     AgentControl control(Runnable reload) {
@@ -235,17 +252,22 @@ final class AgentFeatures {
     }
 
     private HealthControl health(NodeView view, PendingSteps pending) {
-        return new ClusterHealth(
-                core.store,
-                core.peers,
-                clock,
-                core.loop::lastGoodView,
-                new LocalFacts(
-                        core::node,
-                        postgres,
-                        new SelfTestPlans(view, pooler::checkLogin, core.store, clock::wall),
-                        versions,
-                        pending));
+        ClusterHealth health =
+                new ClusterHealth(
+                        core.store,
+                        core.peers,
+                        clock,
+                        core.loop::lastGoodView,
+                        new LocalFacts(
+                                core::node,
+                                postgres,
+                                new SelfTestPlans(
+                                        view, pooler::checkLogin, core.store, clock::wall),
+                                versions,
+                                pending),
+                        fitness);
+        fitness.asks(health);
+        return health;
     }
 
     /** Logs the programs that are newer than the tested ones. Doesn't block. */
@@ -277,6 +299,16 @@ final class AgentFeatures {
                 if (citus.isPresent()) {
                     citus.get().created();
                 }
+            }
+
+            @Override
+            public Optional<String> refusesFirstCopy() throws IOException {
+                return volume.refusesCopy();
+            }
+
+            @Override
+            public Optional<String> unfit() {
+                return fitness.unfit();
             }
 
             @Override

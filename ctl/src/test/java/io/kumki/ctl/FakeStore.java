@@ -64,6 +64,16 @@ public final class FakeStore implements OperatorStore {
     }
 
     @Override
+    public Future<Optional<String>> readStorage(String name) {
+        throw notForClients();
+    }
+
+    @Override
+    public Future<WriteOutcome> putStorage(String name, String place) {
+        throw notForClients();
+    }
+
+    @Override
     public Future<Roster> readRoster() {
         return Future.succeededFuture(Roster.NONE);
     }

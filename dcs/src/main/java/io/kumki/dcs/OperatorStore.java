@@ -87,6 +87,13 @@ public interface OperatorStore extends ClusterStore, GroupStore, LeaderChangeSto
     /** Writes the key {@code why/verified} if it still has that revision. */
     Future<WriteOutcome> putVerified(Verified verified);
 
+    /**
+     * Reads a key below {@code storage/}, which says where the cluster or a member had its files.
+     */
+    Future<Optional<String>> readStorage(String name);
+
+    Future<WriteOutcome> putStorage(String name, String place);
+
     Future<Roster> readRoster();
 
     /** Writes the key {@code why/roster} if it still has the revision that it was read at. */

@@ -18,7 +18,7 @@ final class FailedTests {
             case citus_groups, citus_roles -> Check.citus;
             case etcd, rewind, libraries, repository -> Check.standbys;
             case collations, databases -> Check.parameters;
-            case backup_files, archive -> Check.backups;
+            case backup_files, archive, line -> Check.backups;
         };
     }
 
@@ -37,6 +37,7 @@ final class FailedTests {
             case repository -> "whether " + member + " reaches the backups' repository";
             case backup_files -> "whether the newest backup has its files";
             case archive -> "whether the archived WAL has a gap";
+            case line -> "whether the archive has a foreign timeline";
         };
     }
 
@@ -129,13 +130,23 @@ final class FailedTests {
                                     "Give it the locales and libraries that this database was made with.")
                             .openly(member + " can't open a database");
             case repository ->
-                    warning(
-                            test,
-                            member
-                                    + " can't use the backups' repository, so it couldn't archive as the leader",
-                            why,
-                            "Give it the leader's settings for pgBackRest, and check its mount, its network and its right to write.");
+                    !subject.isEmpty()
+                            ? Check.standbys
+                                    .note(
+                                            "whether "
+                                                    + member
+                                                    + " can write to the backups' repository wasn't tested, because "
+                                                    + why,
+                                            "Set the same repo1-path on the members.")
+                                    .answers(Answer.unknown, Question.failover)
+                            : warning(
+                                    test,
+                                    member
+                                            + " can't use the backups' repository, so it couldn't archive as the leader",
+                                    why,
+                                    "Give it the leader's settings for pgBackRest, and check its mount, its network and its right to write.");
             case backup_files -> backup(test, why);
+            case line -> foreignTimeline(test, why);
             case archive ->
                     warning(
                             test,
@@ -164,5 +175,28 @@ final class FailedTests {
                 .warning(problem + ": " + why, remedy)
                 .answers(Answer.at_risk, test.kind().question())
                 .openly(problem);
+    }
+
+    private static Finding foreignTimeline(SelfTest test, String why) {
+        String problem = "the archive has a timeline that isn't this cluster's";
+        String stop = "Make sure that the server that wrote it is off. ";
+        if (test.subject().equals(SelfTest.Foreign.ignored.name())) {
+            return Check.backups.note(
+                    problem + ", which a recovery ignores: " + why,
+                    stop + "This note ends with the next switchover.");
+        }
+        return test.subject().equals(SelfTest.Foreign.has_backup.name())
+                ? warning(
+                        test,
+                        problem + ", so no backup expires",
+                        why,
+                        stop
+                                + "Run kumkictl backup run. Then remove that backup with pgbackrest expire --set=LABEL.")
+                : warning(
+                        test,
+                        problem + ", so a recovery may not follow the cluster's own",
+                        why,
+                        stop
+                                + "Then run kumkictl backup run, which records the cluster's timeline.");
     }
 }

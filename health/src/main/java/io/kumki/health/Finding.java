@@ -186,7 +186,7 @@ public record Finding(
     }
 
     /** As a reader without a password may see it. */
-    Finding toOpen() {
+    public Finding toOpen() {
         return openProblem
                 .map(text ->
                         new Finding(

@@ -9,6 +9,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.MajorUpgrade;
+import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SettingsCheck;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.Question.Answer;
@@ -52,6 +53,10 @@ final class GroupChecks {
                                                 "Look again when it has ended.")
                                         .answers(Answer.changing, Question.failover)));
         view.upgrade().filter(MajorUpgrade::unconfirmed).ifPresent(checks::unconfirmed);
+        view.restore()
+                .currentOf(view.systemIdentifier())
+                .filter(made -> made.stage() == RestoreState.Stage.KEPT)
+                .ifPresent(checks::unconfirmed);
         ApplicationNames.clashes(view.members().keySet())
                 .forEach(clash ->
                         checks.findings.add(Check.members.warning(clash, "Rename all but one.")));
@@ -140,7 +145,7 @@ final class GroupChecks {
                                     "no standby could take over",
                                     "kumkictl rehearse shows the reason for each.")
                             .answers(Answer.no, Question.failover));
-        } else if (settings.synchronousModeStrict()) {
+        } else if (settings.synchronousModeStrict() && rehearsal.standbys().size() > 1) {
             rehearsal.winners().stream()
                     .filter(this::hasNoAllowedStandby)
                     .findFirst()
@@ -177,6 +182,21 @@ final class GroupChecks {
                                                 ", and the reserve " + name + " can't take over")
                                         .orElse(""),
                         "Run kumkictl upgrade --confirm once your applications work."));
+    }
+
+    private void unconfirmed(RestoreState.Generation restore) {
+        findings.add(
+                Check.maintenance
+                        .warning(
+                                (restore.undoes()
+                                                ? "the undo of a restore"
+                                                : "the restore to "
+                                                        + restore.target().orElseThrow())
+                                        + " isn't confirmed, so no backup expires, and each member keeps a second copy of the data",
+                                (restore.detail().strip()
+                                                + " Run kumkictl restore --confirm once you have checked the data.")
+                                        .strip())
+                        .openly("a restore isn't confirmed, so no backup expires"));
     }
 
     private void sync() {

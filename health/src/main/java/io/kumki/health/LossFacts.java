@@ -10,16 +10,22 @@ import java.util.TreeMap;
  *
  * @param ofLeaderChange what a change of leader would lose
  * @param logicalSlots the database of each. All of them are lost when their data is replaced
+ * @param subscriptions their publishers don't repeat the changes that replaced data lacks
  */
-public record LossFacts(List<Finding> ofLeaderChange, Map<String, String> logicalSlots) {
-    public static final LossFacts NONE = new LossFacts(List.of(), Map.of());
+public record LossFacts(
+        List<Finding> ofLeaderChange,
+        Map<String, String> logicalSlots,
+        List<String> subscriptions) {
+    public static final LossFacts NONE = new LossFacts(List.of(), Map.of(), List.of());
 
     public Map<String, Object> toJson() {
         return Map.of(
                 "losses",
                 ofLeaderChange.stream().map(FactsJson::write).toList(),
                 "logical_slots",
-                logicalSlots);
+                logicalSlots,
+                "subscriptions",
+                subscriptions);
     }
 
     /** Patroni and older agents report none. */
@@ -28,6 +34,8 @@ public record LossFacts(List<Finding> ofLeaderChange, Map<String, String> logica
         body.path("logical_slots")
                 .forEachEntry((name, database) -> slots.put(name, database.asText()));
         return new LossFacts(
-                body.path("losses").valueStream().map(FactsJson::finding).toList(), slots);
+                body.path("losses").valueStream().map(FactsJson::finding).toList(),
+                slots,
+                body.path("subscriptions").valueStream().map(JsonNode::asText).toList());
     }
 }

@@ -33,6 +33,9 @@ public record Proofs(
     /** A healthy but large repository may take this long, so a test that runs is no alarm yet. */
     private static final Duration PATIENCE = Duration.ofMinutes(1);
 
+    private static final Set<Kind> OF_FITNESS =
+            Set.of(Kind.libraries, Kind.collations, Kind.databases, Kind.repository);
+
     private record Shown(Report member, SelfTest test) {}
 
     List<Finding> findings() {
@@ -48,6 +51,21 @@ public record Proofs(
     public List<Finding> against(Report standby) {
         return ofStandby(standby).stream()
                 .filter(finding -> finding.effects().containsKey(Question.failover))
+                .toList();
+    }
+
+    /**
+     * The one judgement of a standby's fitness: what applications or backups would lack with it as
+     * the leader. A test without a result doesn't count.
+     */
+    public List<Finding> unfit(Report standby) {
+        return Stream.concat(
+                        tests(standby)
+                                .filter(shown -> OF_FITNESS.contains(shown.test().kind()))
+                                .flatMap(shown -> judge(shown).stream()),
+                        accessRules(standby).stream())
+                .filter(finding ->
+                        finding.severity() == Finding.Severity.WARNING && isCandidate(standby))
                 .toList();
     }
 
@@ -101,18 +119,22 @@ public record Proofs(
                     ? List.of(withoutTests(standby, Question.failover))
                     : List.of();
         }
-        Optional<Finding> rules =
-                own(standby)
-                        .filter(_ -> isCandidate(standby))
-                        .flatMap(OwnEvidence::accessRules)
-                        .flatMap(its ->
-                                leader().flatMap(this::own)
-                                        .flatMap(OwnEvidence::accessRules)
-                                        .flatMap(leaders ->
-                                                new AccessRuleCheck(view)
-                                                        .of(standby.name(), its, leaders)));
-        return Stream.concat(tests(standby).flatMap(shown -> judge(shown).stream()), rules.stream())
+        return Stream.concat(
+                        tests(standby).flatMap(shown -> judge(shown).stream()),
+                        accessRules(standby).stream())
                 .toList();
+    }
+
+    private Optional<Finding> accessRules(Report standby) {
+        return own(standby)
+                .filter(_ -> isCandidate(standby))
+                .flatMap(OwnEvidence::accessRules)
+                .flatMap(its ->
+                        leader().flatMap(this::own)
+                                .flatMap(OwnEvidence::accessRules)
+                                .flatMap(leaders ->
+                                        new AccessRuleCheck(view)
+                                                .of(standby.name(), its, leaders)));
     }
 
     /** A note, so that a healthy cluster raises no alarm while its agents are upgraded. */
@@ -165,7 +187,8 @@ public record Proofs(
                                             server.state() == EtcdMember.State.SILENT
                                                     && server.label().equals(test.subject()));
             case repository -> isCandidate(member);
-            case backup_files, archive -> leads && BackupChecks.lastBackup(reports).isPresent();
+            case backup_files, archive, line ->
+                    leads && BackupChecks.lastBackup(reports).isPresent();
         };
     }
 

@@ -76,7 +76,7 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
             case LATER_TIMELINE -> rival.name() + " is on a later timeline";
             case MORE_WAL -> rival.name() + " has more WAL";
             case MORE_READY_SLOTS -> rival.name() + " has more logical slots ready";
-            case BETTER_HEALTH -> standby.text("impaired").orElseThrow();
+            case BETTER_HEALTH -> weakness(standby).orElseThrow();
             case LEADERS_SITE -> rival.name() + " is in the leader's site";
             case HIGHER_PRIORITY -> rival.name() + " has a higher failover_priority";
         };
@@ -232,9 +232,13 @@ public record Rehearsal(ClusterView view, List<Report> reports) {
                 standby.timeline(),
                 new Lsn(standby.positionBytes()),
                 standby.member().tags().failoverPriority(),
-                standby.text("impaired").isPresent(),
+                weakness(standby).isPresent(),
                 standby.status().path("logical_slots_ready").size() - standby.unreadySlots().size(),
                 lastLeader.equals(Optional.of(standby.member().name())),
                 standby.member().site());
+    }
+
+    private static Optional<String> weakness(Report standby) {
+        return standby.text("impaired").or(standby.member()::unfit);
     }
 }

@@ -45,12 +45,20 @@ public record SelfTest(
         collations(Question.failover, Duration.ofMinutes(30)),
         /** It only has failures. The subject is a database that this member can't open. */
         databases(Question.failover, Duration.ofMinutes(30)),
-        /** The backups' repository can be read and written. */
+        /**
+         * The backups' repository can be read and written. A failure with a subject means that
+         * writing wasn't tested.
+         */
         repository(Question.failover, Duration.ofMinutes(30)),
         /** The newest backup has its files. The subject is the newest one that does. */
         backup_files(Question.restore, Duration.ofHours(1)),
         /** The archived WAL after that backup has no gap. */
-        archive(Question.restore, Duration.ofHours(1));
+        archive(Question.restore, Duration.ofHours(1)),
+        /**
+         * It only has failures: the archive has a timeline that isn't the cluster's. The subject is
+         * a {@link Foreign}.
+         */
+        line(Question.restore, Duration.ofHours(1));
 
         private final Question question;
         private final Duration longestAge;
@@ -63,6 +71,15 @@ public record SelfTest(
         Question question() {
             return question;
         }
+    }
+
+    /** What a foreign timeline means. The names are subjects in {@code GET /facts}. */
+    public enum Foreign {
+        /** A recovery wouldn't follow the cluster's own timeline by itself. */
+        competes,
+        /** It has a full backup, so nothing may expire. */
+        has_backup,
+        ignored
     }
 
     /** The result of a run that has just ended. */

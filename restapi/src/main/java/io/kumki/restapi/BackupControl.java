@@ -21,7 +21,13 @@ public interface BackupControl {
     Future<List<Stored>> list();
 
     /** Completes with the request's id before the backup begins. */
-    Future<String> run(BackupType type);
+    Future<String> run(BackupType type, Repository repository);
+
+    /** Whether the operator accepts that the cluster's earlier backups have vanished. */
+    enum Repository {
+        AS_BEFORE,
+        MAY_BE_NEW
+    }
 
     /** Tests what this member needs for its part in the backups. */
     Future<List<Finding>> check();

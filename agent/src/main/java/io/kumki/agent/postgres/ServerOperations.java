@@ -33,6 +33,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.rejoin.compare.ArchiveWatch;
 import io.kumki.agent.postgres.rejoin.compare.NewerTimeline;
+import io.kumki.agent.postgres.rejoin.compare.SurvivorWatch;
 import io.kumki.agent.postgres.rejoin.data.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.settings.ConfigFiles;
@@ -94,6 +95,8 @@ final class ServerOperations {
     private final StallWatch stalls;
     private final ReplayCheck replay;
     private final ArchiveWatch archive;
+    private final SurvivorWatch survivor;
+    private final ServerHooks hooks;
     private final Orphans orphans;
     private final CoveredServer covered;
     private final ServerStopper stopper;
@@ -124,6 +127,8 @@ final class ServerOperations {
         stalls = new StallWatch(installation, process, heartbeat, System::nanoTime);
         replay = new ReplayCheck(installation, heartbeat);
         archive = new ArchiveWatch(installation, files);
+        survivor = new SurvivorWatch(installation);
+        this.hooks = hooks;
         orphans = new Orphans(installation, process);
         covered = new CoveredServer(installation, process);
         stopper = new ServerStopper(installation, process, orphans, covered, heartbeat, hooks);
@@ -177,6 +182,7 @@ final class ServerOperations {
         rejoin.backlog().look(seen);
         alsoObserved.accept(installation.dataDir());
         stalls.follow(seen);
+        survivor.follow(seen);
         observer.lastReading()
                 .filter(_ -> seen.answer().isPresent())
                 .ifPresent(reading -> children.follow(reading.watchedPid()));
@@ -187,7 +193,9 @@ final class ServerOperations {
         return seen.withHealth(
                 seen.health()
                         .withStall(stalls.current().filter(_ -> seen.running()))
-                        .withDamagedWal(replay.after(seen)));
+                        .withDamagedWal(replay.after(seen))
+                        .withSurvivorTimeline(survivor.timeline(seen))
+                        .withUnfit(hooks.unfit()));
     }
 
     /** Accesses no disk, so it can only tell that a server has ended. */
@@ -302,13 +310,21 @@ final class ServerOperations {
             Optional<Upstream> source, Optional<Upstream> follows, ClonePurpose purpose)
             throws IOException, InterruptedException {
         covered.kill();
+        Optional<String> refusal =
+                purpose == ClonePurpose.FILL ? hooks.refusesFirstCopy() : Optional.empty();
+        if (refusal.isPresent()) {
+            return new OperationResult.Failed(refusal.get());
+        }
         bootstrapper.removeStagedBackup();
         return rejoin.prepareClone(source, follows, purpose);
     }
 
     OperationResult startAsPrimary(Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
-        return start(new Role.Primary(), limit, cancellation);
+        Optional<String> ended = survivor.barsStart();
+        return ended.isPresent()
+                ? new OperationResult.Failed(ended.get())
+                : start(new Role.Primary(), limit, cancellation);
     }
 
     /**
@@ -358,13 +374,17 @@ final class ServerOperations {
             throws IOException, InterruptedException {
         Path dataDir = installation.dataDir();
         LimitedFetch.useArchive(dataDir);
+        boolean ignored = NewerTimeline.isIgnored(dataDir, timeline);
         List<String> options =
-                NewerTimeline.isIgnored(dataDir, timeline)
-                                || patience == ArchivePatience.BRIEF
-                                        && archive.clearsPromotion(timeline)
+                ignored || patience == ArchivePatience.BRIEF && archive.clearsPromotion(timeline)
                         ? List.of()
                         : NewerTimeline.optionsForRestart(
                                 dataDir, files.recoverySettings(), timeline);
+        Optional<String> ended =
+                ignored || !options.isEmpty() ? survivor.barsPromotion(timeline) : Optional.empty();
+        if (ended.isPresent()) {
+            return new OperationResult.Failed(ended.get());
+        }
         return options.isEmpty()
                 ? new OperationResult.Done("the standby stays on timeline " + timeline)
                 : startAgain(stopToRestart(stopLimit(limit)), options, limit, cancellation);

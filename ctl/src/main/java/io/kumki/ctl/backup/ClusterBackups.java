@@ -60,9 +60,19 @@ public record ClusterBackups(Session session, ClusterView view) {
 
     /** Returns the id for {@link #await}. */
     public String request(Member member, Type type) {
-        return ask(member, "POST", "backup", Map.of("type", type.name()), MemberApi.QUICK)
-                .path("id")
-                .asText();
+        return request(member, Map.of("type", type.name()));
+    }
+
+    /**
+     * Like {@link #request}, and lets the leader begin again in a repository whose backups have
+     * vanished.
+     */
+    public String requestInNewRepository() {
+        return request(leader(), Map.of("type", Type.full.name(), "new_repository", true));
+    }
+
+    private String request(Member member, Map<String, ?> body) {
+        return ask(member, "POST", "backup", body, MemberApi.QUICK).path("id").asText();
     }
 
     /** Shows the progress, and returns the line about the complete backup. */

@@ -1,13 +1,22 @@
 package io.kumki.ctl.doctor;
 
+import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.rest.ApiAnswer;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
 import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.Site;
+import io.kumki.dcs.cluster.SiteSwitchover;
 import io.kumki.health.Finding;
 import io.kumki.health.LossFacts;
+import io.kumki.health.Proofs;
+import io.kumki.health.Rehearsal;
+import io.kumki.health.Report;
 import io.kumki.health.UnloggedTables;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,8 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Says beforehand which unlogged tables and slots a command loses. It writes to the error stream,
- * and never stops the command.
+ * Says beforehand what a command loses. It writes to the error stream, and never stops the command.
  */
 public record LossWarnings(Session session) {
 
@@ -41,6 +49,63 @@ public record LossWarnings(Session session) {
                 .filter(loss -> loss.code().equals(Optional.of(UnloggedTables.CODE)))
                 .forEach(this::print);
         losses.logicalSlots().keySet().forEach(this::printSlot);
+        losses.subscriptions()
+                .forEach(name ->
+                        session.console()
+                                .printError(
+                                        "Warning: the publisher won't repeat the changes that the subscription "
+                                                + name
+                                                + " loses by this. Its tables will need a new copy."));
+    }
+
+    /**
+     * Warns of each standby that may take over and isn't fit to lead.
+     *
+     * @param named the operator's candidate
+     * @return that candidate. Without one, a fit standby if the members could otherwise choose an
+     *     unfit one
+     */
+    public Optional<MemberName> ofCandidates(
+            ClusterView view, Optional<MemberName> named, Optional<Site> site) {
+        Rehearsal rehearsal =
+                new Rehearsal(
+                        view,
+                        Reports.of(
+                                session,
+                                view.members().values().stream()
+                                        .filter(member ->
+                                                view.leadership().heldBy(member.name())
+                                                        || named.orElse(member.name())
+                                                                        .equals(member.name())
+                                                                && (site.isEmpty()
+                                                                        || site.equals(
+                                                                                member.site())))
+                                        .toList()));
+        Proofs proofs = StandbyEvidence.proofs(session, rehearsal);
+        List<Finding> problems =
+                rehearsal.standbys().stream()
+                        .flatMap(standby -> proofs.unfit(standby).stream())
+                        .toList();
+        Optional<MemberName> fit =
+                rehearsal.standbys().stream()
+                        .filter(standby ->
+                                standby.streams(rehearsal.reports())
+                                        && proofs.unfit(standby).isEmpty())
+                        .map(Report::member)
+                        .filter(member ->
+                                !member.tags().nofailover()
+                                        && !(rehearsal.synchronous()
+                                                && SiteSwitchover.isNeverSynchronous(member, view)))
+                        .max(
+                                Comparator.comparingInt(
+                                                (Member member) -> member.tags().failoverPriority())
+                                        .thenComparing(
+                                                member -> view.sync().namesStandby(member.name())))
+                        .map(Member::name)
+                        .filter(_ -> !problems.isEmpty());
+        problems.forEach(this::print);
+        fit.ifPresent(name -> session.console().printError("So the candidate is " + name + "."));
+        return named.or(() -> fit);
     }
 
     /**

@@ -63,7 +63,8 @@ public final class Arrival {
                         Waiting.until(
                                 session,
                                 limit,
-                                () -> services.starting().or(() -> obstacle(cluster)));
+                                () -> services.startingFirst().or(() -> obstacle(cluster)));
+                obstacle.ifPresent(_ -> services.requireNoEarlierFailure());
                 if (recovers && obstacle.isPresent() && etcdOutlivesMachines(bundle)) {
                     requireNoLostCluster(cluster.read());
                 }

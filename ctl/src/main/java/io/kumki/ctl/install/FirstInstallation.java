@@ -224,7 +224,8 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
                 request.pooler(),
                 request.occasion(),
                 request.time(),
-                request.restorePoint());
+                request.restorePoint(),
+                request.timeline());
     }
 
     private void requireEtcdServers() {

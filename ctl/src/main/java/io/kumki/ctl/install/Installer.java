@@ -24,11 +24,13 @@ import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.dcs.cluster.ChangedDefault;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** Installs a member's bundle. All checks come before the first change. */
 public record Installer(Session session, Bundle bundle, InstallRequest request)
@@ -94,6 +96,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
     public void install(Set<Consent> consents, Duration limit) throws IOException {
         Optional<String> awaited = Optional.empty();
         try (var _ = Disk.lock(LOCK)) {
+            chooseTimeline();
             Optional<Description> before = check(HERE);
             if (before.isEmpty()) {
                 awaited = new FirstInstallation(session, bundle, request).run(consents);
@@ -121,6 +124,36 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
                 InstalledFiles.Pending.arrival,
                 () -> arrival.awaitMember(limit, request.recover()))) {
             arrival.awaitCertificates(limit);
+        }
+    }
+
+    /** A recovery that has refused competing timelines is repeated with the operator's choice. */
+    private void chooseTimeline() throws IOException {
+        String node = HERE.text(MachineFiles.NODE);
+        if (request.timeline().isEmpty()
+                || !node.contains(MachineFiles.RECOVERY)
+                || HERE.before(bundle).isEmpty()) {
+            return;
+        }
+        Path data =
+                Path.of(
+                        session.withConfig(MachineFiles.NODE)
+                                .config()
+                                .value("postgresql.data_dir")
+                                .orElseThrow());
+        String chosen =
+                node.replaceFirst(
+                        Pattern.quote(MachineFiles.RECOVERY) + "(, timeline: \\d+)?",
+                        MachineFiles.RECOVERY + ", timeline: " + request.timeline().get());
+        if (Files.exists(data.resolve("global/pg_control")) && !chosen.equals(node)) {
+            session.console()
+                    .printError(
+                            "Warning: this machine has its data already, so --timeline has no effect here.");
+        } else if (!chosen.equals(node)) {
+            HERE.note(InstalledFiles.Pending.start);
+            HERE.note(InstalledFiles.Pending.arrival);
+            SystemdUnit.kumki.control("stop");
+            Disk.rewrite(MachineFiles.NODE, chosen);
         }
     }
 

@@ -17,6 +17,8 @@ import java.util.TreeMap;
  * @param leaseId the etcd lease that its key is attached to; 0 if it isn't stored yet
  * @param volumes its approximate free space; unknown for Patroni members
  * @param site its zone or data centre
+ * @param unfit why it couldn't do all of a leader's job, as its self-tests show. Others are
+ *     preferred then
  */
 @RecordBuilder
 public record Member(
@@ -27,8 +29,22 @@ public record Member(
         Tags tags,
         long leaseId,
         Volumes volumes,
-        Optional<Site> site)
+        Optional<Site> site,
+        Optional<String> unfit)
         implements MemberBuilder.With {
+
+    /** A member that isn't known to be unfit. */
+    public Member(
+            MemberName name,
+            Addresses addresses,
+            Status status,
+            WalProgress wal,
+            Tags tags,
+            long leaseId,
+            Volumes volumes,
+            Optional<Site> site) {
+        this(name, addresses, status, wal, tags, leaseId, volumes, site, Optional.empty());
+    }
 
     /** A member that doesn't report its volumes, and has no site. */
     public Member(

@@ -64,6 +64,7 @@ public final class FileClusterStore extends KeyValueStore {
                     "history",
                     "restore",
                     "procedure",
+                    STORAGE + "repository",
                     LeaderChangeKeys.CHANGES);
 
     private final Vertx vertx;

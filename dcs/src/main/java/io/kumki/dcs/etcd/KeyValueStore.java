@@ -40,6 +40,8 @@ import java.util.function.Function;
 /** A cluster's keys and the conditions of their writes, as etcd's transactions and ranges. */
 abstract class KeyValueStore implements OperatorStore {
 
+    static final String STORAGE = "storage/";
+
     private static final Set<String> LARGE_KEYS = Set.of("config", "history");
 
     final ClusterPath path;
@@ -239,6 +241,23 @@ abstract class KeyValueStore implements OperatorStore {
                 LeaderChangeKeys.VERIFIED,
                 VerifiedJson.write(verified),
                 OptionalLong.of(verified.modRevision()));
+    }
+
+    @Override
+    public Future<Optional<String>> readStorage(String name) {
+        String key = path.key(STORAGE + name);
+        return readBelow(
+                key,
+                keys ->
+                        keys.getKvsList().stream()
+                                .filter(found -> found.getKey().toStringUtf8().equals(key))
+                                .map(found -> found.getValue().toStringUtf8())
+                                .findFirst());
+    }
+
+    @Override
+    public Future<WriteOutcome> putStorage(String name, String place) {
+        return put(STORAGE + name, place, OptionalLong.empty());
     }
 
     @Override

@@ -78,6 +78,7 @@ public final class MemberJson {
         member.volumes()
                 .archiverStuck()
                 .ifPresent(segment -> fields.put("archiver_stuck", segment));
+        member.unfit().ifPresent(why -> fields.put("unfit", why));
         return fields;
     }
 
@@ -119,7 +120,8 @@ public final class MemberJson {
                                     .map(map -> volumes(new JsonFields(map, fields.problems())))
                                     .orElse(Volumes.UNKNOWN)
                                     .withArchiverStuck(fields.text("archiver_stuck")),
-                            fields.site("site"));
+                            fields.site("site"),
+                            fields.text("unfit"));
             return new Parsed<>(member, fields.problems());
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(nameOnly, notJson.getMessage() + ": " + JsonFields.quoted(text));

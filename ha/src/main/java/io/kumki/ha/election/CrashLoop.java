@@ -78,6 +78,10 @@ public final class CrashLoop {
 
     /** Why another member should lead, all else being equal. The other members read this. */
     public static Optional<String> impairment(Situation s) {
-        return s.server().health().lacksRoom().or(() -> loop(s));
+        return s.server()
+                .health()
+                .lacksRoom()
+                .or(() -> loop(s))
+                .or(s.server().health()::standbyCrashes);
     }
 }

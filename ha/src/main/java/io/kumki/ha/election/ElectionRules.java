@@ -131,7 +131,13 @@ public final class ElectionRules {
         return TimelineCheck.foreign(s)
                 .filter(_ -> !Requests.askedForByHand(s))
                 .map(why ->
-                        no(s, "election.foreign-timeline", why + TimelineCheck.REMEDY)
+                        no(
+                                        s,
+                                        "election.foreign-timeline",
+                                        why
+                                                + (TimelineCheck.ended(s).isPresent()
+                                                        ? TimelineCheck.REMEDY_IF_ENDED
+                                                        : TimelineCheck.REMEDY))
                                 .needingOperator());
     }
 

@@ -10,6 +10,7 @@ import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.fencing.IdentityRules;
 import io.kumki.ha.fencing.LeaseGapRules;
 import io.kumki.ha.history.CleanRelease;
+import io.kumki.ha.history.TimelineCheck;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.keys.Requests;
 import io.kumki.ha.model.Decision;
@@ -70,6 +71,7 @@ public final class ResumeRules {
     private static boolean mayLead(Situation s) {
         return !s.followsRemote()
                 && !s.self().tags().nofailover()
+                && TimelineCheck.ended(s).isEmpty()
                 && Requests.dueRequest(s).isEmpty()
                 && s.memory().history().storeTrust().doubt().isEmpty()
                 && s.memory().rejoin().failedStarts() == 0;

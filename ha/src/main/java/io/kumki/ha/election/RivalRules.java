@@ -6,6 +6,7 @@ import static io.kumki.ha.keys.OtherMembers.answers;
 import static io.kumki.ha.keys.OtherMembers.formerLeader;
 import static io.kumki.ha.keys.Requests.askedToStepDown;
 
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Ranking;
 import io.kumki.ha.model.Decision;
@@ -54,7 +55,7 @@ final class RivalRules {
                 answer.timeline(),
                 answer.position(),
                 answer.tags().failoverPriority(),
-                answer.impaired().isPresent(),
+                answer.impaired().or(() -> unfit(s, name)).isPresent(),
                 logicalSlots(s, slot -> answer.readySlots().contains(slot)).size(),
                 formerLeader(s).filter(name::equals).isPresent(),
                 s.cluster().siteOf(name));
@@ -65,7 +66,7 @@ final class RivalRules {
                 s.timeline(),
                 s.position(),
                 s.self().tags().failoverPriority(),
-                CrashLoop.impairment(s).isPresent(),
+                weakness(s).isPresent(),
                 logicalSlots(s, slot -> isReady(s, slot)).size(),
                 formerLeader(s).filter(s.me()::equals).isPresent(),
                 s.self().site());
@@ -107,7 +108,7 @@ final class RivalRules {
                             "election.other-is-better-off",
                             name
                                     + " has equally tolerable WAL position, and this member is unhealthy: "
-                                    + CrashLoop.impairment(s).orElseThrow());
+                                    + weakness(s).orElseThrow());
             case LEADERS_SITE ->
                     defers(
                             s,
@@ -142,5 +143,14 @@ final class RivalRules {
                 .filter(condition)
                 .sorted()
                 .toList();
+    }
+
+    private static Optional<String> weakness(Situation s) {
+        return CrashLoop.impairment(s).or(() -> unfit(s, s.me()));
+    }
+
+    /** From the member's key, so that all members compare the same. */
+    private static Optional<String> unfit(Situation s, MemberName name) {
+        return s.cluster().member(name).flatMap(Member::unfit);
     }
 }

@@ -24,6 +24,10 @@ public final class TimelineCheck {
             ". Start a member that has the cluster's WAL, preferably the last leader. If none is left, and"
                     + " you want the data of this one: kumkictl failover --candidate";
 
+    /** The same after {@link #ended}. */
+    public static final String REMEDY_IF_ENDED =
+            ". Switch this machine off. Only if the survivor is lost too, and you give up its commits: kumkictl failover --candidate";
+
     private TimelineCheck() {}
 
     /** What this turn shows. */
@@ -219,11 +223,11 @@ public final class TimelineCheck {
 
     /**
      * Why the local standby isn't on a timeline of the cluster; empty if nothing shows that. Only
-     * an archive can bring it there.
+     * an archive can bring it there, or show that its line has {@linkplain #ended ended}.
      */
     public static Optional<String> foreign(Situation s) {
-        if (!isExposed(s) || s.followsRemote()) {
-            return Optional.empty();
+        if (ended(s).isPresent() || !isExposed(s) || s.followsRemote()) {
+            return ended(s);
         }
         int newest = s.memory().history().timelines().newest();
         if (newest > 0 && s.timeline() > newest && !mayBeLastLeaders(s)) {
@@ -241,6 +245,26 @@ public final class TimelineCheck {
                                 + s.timeline()
                                 + " isn't in the cluster's history: a failover abandoned it, or a test restore wrote it to the archive")
                 : Optional.empty();
+    }
+
+    /**
+     * Why this member mustn't lead, if the cluster has continued without it and without its etcd.
+     * Once it reaches the survivor's etcd, it learns that timeline.
+     */
+    public static Optional<String> ended(Situation s) {
+        int survivor = s.server().health().survivorTimeline();
+        int known = s.memory().history().timelines().newest();
+        int own = known == 0 || s.server().primary() ? Math.max(known, own(s)) : known;
+        return survivor > own && !s.followsRemote()
+                ? Optional.of(describeEnd(survivor))
+                : Optional.empty();
+    }
+
+    /** The words for {@link #ended}. */
+    public static String describeEnd(int survivor) {
+        return "the backups' repository shows that kumkictl survive has continued the cluster on another machine, with timeline "
+                + survivor
+                + ", so this member mustn't lead";
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.kumki.ha.leader;
 
+import io.kumki.ha.history.TimelineCheck;
 import io.kumki.ha.keys.Requests;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
@@ -41,6 +42,15 @@ public final class LeaderRules {
             return Decision.of(
                             "leader.unguarded-stops",
                             s.self().unguarded().get(),
+                            s.memory().withoutStepDown(),
+                            new Action.Fence())
+                    .atOnce();
+        }
+        Optional<String> ended = TimelineCheck.ended(s).filter(_ -> !s.paused());
+        if (ended.isPresent()) {
+            return Decision.of(
+                            "leader.ended-line-stops",
+                            ended.get(),
                             s.memory().withoutStepDown(),
                             new Action.Fence())
                     .atOnce();

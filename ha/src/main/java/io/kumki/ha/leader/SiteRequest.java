@@ -21,8 +21,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A switchover to a site. The leader writes that site's best standby into the request, so that all
- * members read the same candidate, also those that ignore sites.
+ * A switchover to a site, or past an unfit member. The leader writes the best standby into the
+ * request, so that all members read the same candidate, also those that ignore sites.
  */
 final class SiteRequest {
 
@@ -36,9 +36,43 @@ final class SiteRequest {
                 .toList();
     }
 
-    /** Empty unless the request still needs a candidate from its site. */
+    /** Empty unless the request still needs a candidate. */
     static Optional<Decision> chooses(Situation s, FailoverRequest request, List<Member> asked) {
-        return openSite(request).map(site -> chooses(s, request, site, asked));
+        return openSite(request)
+                .map(site -> chooses(s, request, site, asked))
+                .or(() -> passesUnfit(s, request, asked));
+    }
+
+    private static Optional<Decision> passesUnfit(
+            Situation s, FailoverRequest request, List<Member> asked) {
+        if (request.candidate().isPresent()
+                || asked.stream().allMatch(member -> member.unfit().isEmpty())) {
+            return Optional.empty();
+        }
+        return best(s, asked)
+                .filter(member ->
+                        member.unfit().isEmpty() && StepDownRules.streamsFromHere(s, member))
+                .map(member -> names(s, request, member, "that is fit to lead"));
+    }
+
+    private static Optional<Member> best(Situation s, List<Member> asked) {
+        return asked.stream()
+                .filter(member -> refusal(s, member).isEmpty())
+                .max(
+                        Comparator.comparing((Member one) -> StepDownRules.streamsFromHere(s, one))
+                                .thenComparing(one -> one.unfit().isEmpty())
+                                .thenComparingInt(one -> one.tags().failoverPriority())
+                                .thenComparing(one -> s.cluster().sync().namesStandby(one.name()))
+                                .thenComparing(one -> position(s, one)));
+    }
+
+    private static Decision names(Situation s, FailoverRequest request, Member best, String among) {
+        return Decision.of(
+                        "switchover.chooses-candidate",
+                        best.name() + " is the best standby " + among,
+                        s.memory(),
+                        new Action.ReplaceRequest(request.preparing(best.name())))
+                .atOnce();
     }
 
     private static Optional<Site> openSite(FailoverRequest request) {
@@ -50,16 +84,7 @@ final class SiteRequest {
         SortedMap<MemberName, String> refusals = new TreeMap<>();
         asked.forEach(
                 member -> refusal(s, member).ifPresent(why -> refusals.put(member.name(), why)));
-        Optional<Member> best =
-                asked.stream()
-                        .filter(member -> !refusals.containsKey(member.name()))
-                        .max(
-                                Comparator.comparing((Member one) ->
-                                                StepDownRules.streamsFromHere(s, one))
-                                        .thenComparingInt(one -> one.tags().failoverPriority())
-                                        .thenComparing(
-                                                one -> s.cluster().sync().namesStandby(one.name()))
-                                        .thenComparing(one -> position(s, one)));
+        Optional<Member> best = best(s, asked);
         if (best.isEmpty()) {
             return Decision.of(
                     "switchover.refused",
@@ -70,12 +95,7 @@ final class SiteRequest {
                     s.memory(),
                     new Action.ClearRequest(OptionalLong.of(request.modRevision())));
         }
-        return Decision.of(
-                        "switchover.chooses-candidate",
-                        best.get().name() + " is the best standby in the site " + site,
-                        s.memory(),
-                        new Action.ReplaceRequest(request.preparing(best.get().name())))
-                .atOnce();
+        return names(s, request, best.get(), "in the site " + site);
     }
 
     private static Optional<String> refusal(Situation s, Member member) {

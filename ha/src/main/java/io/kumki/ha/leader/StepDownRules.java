@@ -123,14 +123,19 @@ final class StepDownRules {
                         s.nowNanos(),
                         Optional.empty(),
                         Optional.empty());
-        return Decision.of(
-                "switchover.stops-primary",
-                "a "
-                        + request.actionName()
-                        + request.candidate().map(name -> " to " + name).orElse("")
-                        + " is requested and possible",
-                s.memory().inLeader(it -> it.withStepDown(Optional.of(stepDown))),
-                new Action.Start(new Operation.StepDown(s.stopLimit())));
+        Optional<String> unfit =
+                request.candidate().flatMap(s.cluster()::member).flatMap(Member::unfit);
+        Decision stops =
+                Decision.of(
+                        "switchover.stops-primary",
+                        "a "
+                                + request.actionName()
+                                + request.candidate().map(name -> " to " + name).orElse("")
+                                + " is requested and possible"
+                                + unfit.map(why -> ", although " + why).orElse(""),
+                        s.memory().inLeader(it -> it.withStepDown(Optional.of(stepDown))),
+                        new Action.Start(new Operation.StepDown(s.stopLimit())));
+        return unfit.isPresent() ? stops.asWarning() : stops;
     }
 
     /**

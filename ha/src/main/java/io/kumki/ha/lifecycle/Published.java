@@ -178,7 +178,8 @@ public final class Published {
                 tags(s),
                 s.lease().leaseId().orElse(0),
                 s.server().health().volumes().coarse(),
-                s.self().site());
+                s.self().site(),
+                s.server().health().unfit().filter(_ -> !s.iHoldKey()));
     }
 
     /** The configured tags, with {@code nosync} while it leaves the synchronous standbys. */

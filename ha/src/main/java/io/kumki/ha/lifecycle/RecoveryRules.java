@@ -106,6 +106,15 @@ public final class RecoveryRules {
                             s.self().unguarded().get())
                     .atOnce();
         }
+        Optional<String> ended = TimelineCheck.ended(s);
+        if (ended.isPresent()) {
+            return PromotionRules.givesBothKeysBack(
+                            s,
+                            Optional.empty(),
+                            "leader.foreign-timeline-gives-up-lead",
+                            ended.get())
+                    .atOnce();
+        }
         if (EtcdRollback.leaderKeyIsOld(s)) {
             return Decision.of(
                             "recovery.set-back-gives-up-lead",

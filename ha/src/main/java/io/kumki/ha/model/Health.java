@@ -15,6 +15,10 @@ import java.util.Optional;
  * @param damagedWal what the last attempt at a promotion has found
  * @param redoBytes the WAL that a primary's crash recovery would replay
  * @param archiveBacklog how long the oldest segment has waited for the archiver
+ * @param survivorTimeline the timeline that {@code kumkictl survive} began, as the archive shows; 0
+ *     without one
+ * @param standbyCrashes describes a standby that keeps crashing
+ * @param unfit why this standby couldn't do all of a leader's job
  */
 @RecordBuilder
 public record Health(
@@ -23,12 +27,24 @@ public record Health(
         Optional<Stall> stall,
         Optional<DamagedWal> damagedWal,
         long redoBytes,
-        Duration archiveBacklog)
+        Duration archiveBacklog,
+        int survivorTimeline,
+        Optional<String> standbyCrashes,
+        Optional<String> unfit)
         implements HealthBuilder.With {
 
     /** Without a stall, damaged WAL or any backlog. */
     public Health(Volumes volumes, Optional<Cause> ended) {
-        this(volumes, ended, Optional.empty(), Optional.empty(), 0, Duration.ZERO);
+        this(
+                volumes,
+                ended,
+                Optional.empty(),
+                Optional.empty(),
+                0,
+                Duration.ZERO,
+                0,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /** Nothing is known. */

@@ -24,7 +24,7 @@ import java.util.stream.Collectors;
  * <ol>
  *   <li>The standbys restart, so they have raised limits before any primary does.
  *   <li>The leader hands over. With lowered limits it restarts instead, because any successor would
- *       still have the old ones.
+ *       still have the old ones. It also does so if no standby is fit to lead.
  *   <li>The standbys restart for the lowered limits.
  * </ol>
  */
@@ -61,7 +61,11 @@ final class RollingOrder {
                             "standby"));
         }
         List<MemberName> successors =
-                standbys.stream().filter(MemberNeeds::canLead).map(MemberNeeds::name).toList();
+                standbys.stream()
+                        .filter(MemberNeeds::canLead)
+                        .map(MemberNeeds::name)
+                        .filter(name -> s.cluster().member(name).flatMap(Member::unfit).isEmpty())
+                        .toList();
         boolean synchronous = SyncKey.syncActive(s);
         boolean canHandOver =
                 successors.stream()
@@ -97,6 +101,7 @@ final class RollingOrder {
                         && local.stream()
                                 .allMatch(member ->
                                         new MemberNeeds(run, member.name()).canLead()
+                                                && member.unfit().isEmpty()
                                                 && !SiteSwitchover.isNeverSynchronous(
                                                         member, s.cluster()));
         return s.self().site().filter(_ -> stays);

@@ -103,9 +103,17 @@ public record RollingSteps(Situation s, ProcedureRun run, JobFacts<String> jobs)
                                         + " -> "
                                         + entry.getValue().newValue())
                         .collect(Collectors.joining("\n"));
+        String unfit =
+                s.server()
+                        .health()
+                        .unfit()
+                        .map(why -> "\nit won't take over, because " + why)
+                        .orElse("");
         return result().map(_ ->
                 run.withReport(
-                        s.me(), true, changes.isEmpty() ? "no restart is pending" : changes));
+                        s.me(),
+                        true,
+                        (changes.isEmpty() ? "no restart is pending" : changes) + unfit));
     }
 
     private Optional<String> failure() {

@@ -526,7 +526,13 @@ public final class RejoinRules {
     private static Decision start(Situation s, StandbyTarget target, String why) {
         return Decision.of(
                 "rejoin.starts-standby",
-                RejoinStep.FOLLOW.because(why),
+                RejoinStep.FOLLOW.because(
+                        why
+                                + s.server()
+                                        .health()
+                                        .standbyCrashes()
+                                        .map(crashes -> "; " + crashes)
+                                        .orElse("")),
                 s.memory(),
                 new Action.Start(
                         TimelineCheck.start(

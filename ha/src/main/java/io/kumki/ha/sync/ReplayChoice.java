@@ -58,6 +58,7 @@ final class ReplayChoice {
                 && !isSlow(s, other)
                 && !s.memory().sync().progress().silence().silent(other.sender(), s.nowNanos())
                 && !other.member().tags().nofailover()
+                && (other.member().unfit().isEmpty() || slow.member().unfit().isPresent())
                 && other.member().tags().syncPriority() >= slow.member().tags().syncPriority()
                 && SiteChoice.of(s).stream()
                         .allMatch(sites ->

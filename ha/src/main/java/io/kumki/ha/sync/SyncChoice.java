@@ -249,6 +249,7 @@ public final class SyncChoice {
                 .sorted(
                         Comparator.comparing((Candidate one) -> isSilent(s, one, alternatives))
                                 .thenComparing(one -> one.member().tags().nofailover())
+                                .thenComparing(one -> one.member().unfit().isPresent())
                                 .thenComparing(
                                         one -> one.member().tags().syncPriority(),
                                         Comparator.reverseOrder())

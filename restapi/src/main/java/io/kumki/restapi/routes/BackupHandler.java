@@ -47,7 +47,18 @@ final class BackupHandler {
                                         400,
                                         "\"type\" must be full, diff or incr, not "
                                                 + Answer.shown(text)));
-        return answer(202, backups -> backups.run(type).map(id -> Map.of("id", id)));
+        Object renews = call.body().getOrDefault("new_repository", false);
+        if (!(renews instanceof Boolean)) {
+            throw Refusal.page(
+                    400,
+                    "\"new_repository\" must be true or false, not "
+                            + Answer.shown(String.valueOf(renews)));
+        }
+        BackupControl.Repository repository =
+                renews.equals(true)
+                        ? BackupControl.Repository.MAY_BE_NEW
+                        : BackupControl.Repository.AS_BEFORE;
+        return answer(202, backups -> backups.run(type, repository).map(id -> Map.of("id", id)));
     }
 
     Future<Answer> check(Endpoint.Call call) {

@@ -167,7 +167,7 @@ class BackupRoutesTest {
         }
 
         @Override
-        public Future<String> run(BackupType type) {
+        public Future<String> run(BackupType type, Repository repository) {
             return Future.succeededFuture(type.toString());
         }
 

@@ -166,10 +166,11 @@ final class ArchiveGap {
                 return Optional.empty();
             }
             listed =
-                    tool.archivedFiles(archive, name.substring(0, 16)).stream()
-                            .filter(file -> file.contains("-") && !file.endsWith(".tmp"))
-                            .map(file -> file.substring(0, file.indexOf('-')))
-                            .collect(Collectors.toSet());
+                    new ArchiveFiles(tool, archive)
+                            .list(name.substring(0, 16)).keySet().stream()
+                                    .filter(file -> file.contains("-") && !file.endsWith(".tmp"))
+                                    .map(file -> file.substring(0, file.indexOf('-')))
+                                    .collect(Collectors.toSet());
             if (!listed.contains(name)) {
                 return Optional.of(name);
             }

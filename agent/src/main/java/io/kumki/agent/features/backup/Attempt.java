@@ -2,6 +2,7 @@ package io.kumki.agent.features.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.restapi.BackupControl.BackupType;
+import io.kumki.restapi.BackupControl.Repository;
 import io.kumki.restapi.BackupControl.Stored;
 import io.kumki.restapi.BackupStatus;
 import java.io.IOException;
@@ -33,7 +34,7 @@ final class Attempt {
         record OnlyRead() implements Order {}
 
         /** A backup that an operator has requested. */
-        record Take(BackupType type) implements Order {}
+        record Take(BackupType type, Repository repository) implements Order {}
     }
 
     sealed interface Outcome {
@@ -51,6 +52,7 @@ final class Attempt {
 
     private final PgBackRest tool;
     private final Duty duty;
+    private final RepositoryMemory memory;
     private final InstantSource clock;
     private volatile Optional<Stored> newest;
     private volatile Optional<String> gap = Optional.empty();
@@ -60,7 +62,13 @@ final class Attempt {
     /**
      * @param newest reported until the repository has been read
      */
-    Attempt(PgBackRest tool, Duty duty, InstantSource clock, Optional<Stored> newest) {
+    Attempt(
+            PgBackRest tool,
+            Duty duty,
+            RepositoryMemory memory,
+            InstantSource clock,
+            Optional<Stored> newest) {
+        this.memory = memory;
         this.tool = tool;
         this.duty = duty;
         this.clock = clock;
@@ -82,19 +90,27 @@ final class Attempt {
     /** Blocks. */
     Outcome run(Order order, boolean createsStanza, ArchiveCompletion.State completion) {
         try {
-            if (createsStanza && !createStanza()) {
+            boolean renews =
+                    order instanceof Order.Take take && take.repository() == Repository.MAY_BE_NEW;
+            if (duty.leads() && !renews) {
+                memory.requirePresent(tool);
+            }
+            if ((createsStanza || renews) && !createStanza()) {
                 read();
                 return new Outcome.Elsewhere();
             }
-            JsonNode stanza = tool.info();
+            JsonNode stanza = tool.infoUpTo(duty.timeline());
             Optional<BackupType> due = Schedule.due(duty.settings(), read(stanza), clock.instant());
+            if (newest.isPresent()) {
+                record(LineKeeper.Proof.DUTY);
+            }
             boolean judges =
                     order instanceof Order.TakeWhatIsDue || order instanceof Order.OnlyWatch;
             if (due.isEmpty() && judges && duty.leads() && needsNewStart(stanza, completion)) {
                 return take(BackupType.DIFF, stanza);
             }
             return switch (order) {
-                case Order.Take(BackupType type) -> take(type, stanza);
+                case Order.Take(BackupType type, _) -> take(type, stanza);
                 case Order.TakeWhatIsDue() ->
                         due.isPresent() ? take(due.get(), stanza) : new Outcome.NothingDue();
                 case Order.OnlyRead() -> new Outcome.NothingDue();
@@ -105,6 +121,13 @@ final class Attempt {
             return tool.cancellation().cancelled()
                     ? new Outcome.Cancelled()
                     : new Outcome.Failed(String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void record(LineKeeper.Proof proof) throws IOException {
+        if (duty.leads() || proof == LineKeeper.Proof.BACKUP) {
+            LineKeeper.record(tool, duty.timeline(), proof);
+            memory.remember(tool);
         }
     }
 
@@ -153,9 +176,12 @@ final class Attempt {
     }
 
     /** A backup that builds on lost files would be useless too. */
-    private BackupType whole(BackupType wanted, JsonNode stanza) {
+    private BackupType whole(BackupType wanted, JsonNode stanza) throws IOException {
         if (wanted == BackupType.FULL || newest.isEmpty()) {
             return wanted;
+        }
+        if (newest.get().timeline() > duty.timeline()) {
+            return BackupType.FULL; // the operator will remove the foreign one
         }
         Optional<String> problem;
         try {
@@ -197,7 +223,11 @@ final class Attempt {
                 Schedule.newest(read())
                         .orElseThrow(() ->
                                 new IOException("pgbackrest info doesn't list the new backup"));
-        if (duty.keepsAll()) {
+        record(LineKeeper.Proof.BACKUP);
+        if (Branches.laterFullBackup(stanza, duty.timeline()).isPresent()) {
+            LOG.warn(
+                    "no backup expires, because the repository has a full backup of a foreign timeline; kumkictl doctor has the remedy");
+        } else if (duty.keepsAll()) {
             LOG.atInfo().log(
                     "no backup expires, because a restore or recovery is unconfirmed or less than a day old, or an upgrade is unconfirmed");
         } else if (!backup.damaged()) {

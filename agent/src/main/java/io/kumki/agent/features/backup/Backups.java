@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Takes the scheduled and the requested backups while this member has a {@link Duty}.
  *
- * <p>The repository is the only state. A new leader reads it and takes what is due, including a
- * backup that a failover interrupted. pgBackRest lists only complete backups. Its lock on the
- * primary's host keeps the leader and the chosen standby from taking one at the same time.
+ * <p>The schedule has no state but the repository. A new leader reads it and takes what is due,
+ * including a backup that a failover interrupted. pgBackRest lists only complete backups. Its lock
+ * on the primary's host keeps the leader and the chosen standby from taking one at the same time.
  */
 public final class Backups implements BackupControl {
 
@@ -45,6 +45,7 @@ public final class Backups implements BackupControl {
     private final BackupRequests requests;
     private final VerificationControl verifications;
     private final ArchiveCompletion completion;
+    private final RepositoryMemory memory;
     private final Semaphore queries = new Semaphore(MAX_QUERIES);
     private volatile Optional<BackupStatus> published = Optional.empty();
 
@@ -54,6 +55,7 @@ public final class Backups implements BackupControl {
     private @Nullable Attempt attempt;
     private Waits waits = new Waits(false, ArchiveCompletion.State.SETTLED);
     private Optional<Request> request = Optional.empty();
+    private Repository requested = Repository.AS_BEFORE;
     private Optional<Stored> newest = Optional.empty();
 
     /** The suppliers are called on the loop's context. */
@@ -62,7 +64,9 @@ public final class Backups implements BackupControl {
             Supplier<PostgresConfig> postgres,
             LoopClock clock,
             VerificationControl verifications,
-            ArchiveCompletion completion) {
+            ArchiveCompletion completion,
+            RepositoryMemory memory) {
+        this.memory = memory;
         this.completion = completion;
         this.verifications = verifications;
         this.settings = settings;
@@ -137,7 +141,7 @@ public final class Backups implements BackupControl {
     }
 
     private void begin(Duty current, Order order) {
-        Attempt next = new Attempt(tool(current.settings()), current, clock::wall, newest);
+        Attempt next = new Attempt(tool(current.settings()), current, memory, clock::wall, newest);
         attempt = next;
         boolean createsStanza = current.leads() && !timetable.stanzaExists();
         ArchiveCompletion.State archive = completion.state();
@@ -195,7 +199,7 @@ public final class Backups implements BackupControl {
                     } else if (duty == null) {
                         request = Optional.of(answered(open, new Outcome.Cancelled()));
                     } else {
-                        begin(duty, new Order.Take(open.type()));
+                        begin(duty, new Order.Take(open.type(), requested));
                     }
                 });
     }
@@ -262,7 +266,7 @@ public final class Backups implements BackupControl {
     }
 
     @Override
-    public Future<String> run(BackupType type) {
+    public Future<String> run(BackupType type, Repository repository) {
         return requests.onLoop(_ -> {
             if (duty == null) {
                 throw new Refused(
@@ -272,10 +276,14 @@ public final class Backups implements BackupControl {
                     || currentStatus().running().isPresent()) {
                 throw new Refused("a backup is running; try again after it has ended");
             }
+            if (repository == Repository.MAY_BE_NEW && !duty.leads()) {
+                throw new Refused("only the leader can begin a new repository");
+            }
+            requested = repository;
             String id = UUID.randomUUID().toString();
             request = Optional.of(new Request(id, type, Optional.empty(), Optional.empty()));
             if (attempt == null) {
-                begin(duty, new Order.Take(type));
+                begin(duty, new Order.Take(type, repository));
             }
             return id;
         });

@@ -1,6 +1,7 @@
 package io.kumki.agent.features.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.health.SelfTest;
 import io.kumki.restapi.BackupControl.Check;
 import io.kumki.restapi.BackupControl.Finding;
 import io.kumki.restapi.BackupControl.Stored;
@@ -33,13 +34,23 @@ record Checkup(PgBackRest tool, Optional<Duty> duty, BackupStatus status) {
                                         "the last attempt failed: " + error)));
         Check running = Check.REPOSITORY;
         try {
-            JsonNode stanza = tool.info();
+            JsonNode stanza = duty.isPresent() ? tool.infoUpTo(duty.get().timeline()) : tool.info();
             List<Stored> backups = PgBackRest.list(stanza);
             findings.add(new Finding(Check.REPOSITORY, true, "the repository can be read"));
             if (duty.isPresent()) {
                 if (duty.get().leads()) {
                     running = Check.NEWEST_BACKUP;
                     findings.add(newest(stanza, backups, duty.get().timeline()));
+                    LineKeeper.foreign(tool, duty.get().timeline())
+                            .filter(test -> !test.subject().equals(SelfTest.Foreign.ignored.name()))
+                            .ifPresent(test ->
+                                    findings.add(
+                                            new Finding(
+                                                    Check.ARCHIVE,
+                                                    false,
+                                                    "the archive has a timeline that isn't this cluster's: "
+                                                            + test.failure().orElseThrow()
+                                                            + "; kumkictl doctor has the remedy")));
                     missingStandby(duty.get()).ifPresent(findings::add);
                 }
                 running = duty.get().leads() ? Check.ARCHIVE : Check.PRIMARY;

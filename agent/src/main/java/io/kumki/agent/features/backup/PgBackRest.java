@@ -108,6 +108,13 @@ public record PgBackRest(
         return stanza;
     }
 
+    /** Like {@link #info()}, without the archived WAL of later timelines than the cluster's. */
+    public JsonNode infoUpTo(int timeline) throws IOException {
+        JsonNode stanza = info();
+        Branches.cutAt(timeline, this, stanza);
+        return stanza;
+    }
+
     /** Like {@link #info()}, but the caller judges the status of each repository. */
     public JsonNode stanza() throws IOException {
         String output = info("json");
@@ -187,23 +194,6 @@ public record PgBackRest(
                         .within(BACKUP_LIMIT));
     }
 
-    /**
-     * The text of a timeline's history file, from an entry of the stanza's list {@code archive}.
-     */
-    public String history(JsonNode archive, int timeline) throws IOException {
-        return run(
-                "repo-get",
-                call(
-                        List.of(
-                                "--repo=" + archive.at("/database/repo-key").asInt(1),
-                                "repo-get",
-                                "archive/%s/%s/%s"
-                                        .formatted(
-                                                settings.stanza(),
-                                                archive.path("id").asText(),
-                                                WalSegment.historyName(timeline)))));
-    }
-
     /** The progress of the backup that runs on this host. Older versions report it only as text. */
     OptionalInt percentCopied() throws IOException {
         Matcher found = PERCENT.matcher(info("text"));
@@ -212,26 +202,11 @@ public record PgBackRest(
                 : OptionalInt.empty();
     }
 
-    /** The names in one directory of an entry of the stanza's list {@code archive}. */
-    public List<String> archivedFiles(JsonNode archive, String directory) throws IOException {
-        return longOutput(
-                        "repo-ls",
-                        "--repo=" + archive.at("/database/repo-key").asInt(1),
-                        Path.of(
-                                        "archive",
-                                        settings.stanza(),
-                                        archive.path("id").asText(),
-                                        directory)
-                                .toString())
-                .lines()
-                .toList();
-    }
-
     private String info(String format) throws IOException {
         return longOutput("info", "--output=" + format);
     }
 
-    private String longOutput(String... arguments) throws IOException {
+    String longOutput(String... arguments) throws IOException {
         // with a wrong passphrase, the error quotes random bytes
         return lines(List.of(arguments), lines -> lines.collect(Collectors.joining("\n")))
                 .replaceAll("[\\p{Cc}\\x{FFFD}&&[^\\n]]", "");

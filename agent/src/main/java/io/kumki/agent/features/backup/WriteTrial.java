@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,10 +22,16 @@ public record WriteTrial(PgBackRest tool) {
     private static final Logger LOG = LoggerFactory.getLogger(WriteTrial.class);
     private static final String DEFAULT_PATH = "/var/lib/pgbackrest";
 
-    public void run() throws IOException {
-        String repository =
-                ConfiguredRetention.currentIn(tool.help("stanza-create", "repo-path"))
-                        .orElse(DEFAULT_PATH);
+    /** Returns false without a test if only a repository host's configuration has the path. */
+    public boolean run() throws IOException {
+        Optional<String> path =
+                ConfiguredRetention.currentIn(tool.help("stanza-create", "repo-path"));
+        if (path.isEmpty()
+                && ConfiguredRetention.currentIn(tool.help("stanza-create", "repo-host"))
+                        .isPresent()) {
+            return false;
+        }
+        String repository = path.orElse(DEFAULT_PATH);
         String scratch =
                 "archive/%s/kumki-test-%s"
                         .formatted(
@@ -46,6 +53,7 @@ public record WriteTrial(PgBackRest tool) {
             DataRemoval.deleteTree(locks);
             remove(scratch);
         }
+        return true;
     }
 
     /** A key may lack this right on purpose, and archiving doesn't need it. */

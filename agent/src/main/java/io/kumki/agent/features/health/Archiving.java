@@ -2,9 +2,12 @@ package io.kumki.agent.features.health;
 
 import io.kumki.agent.config.CitusSettings;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.features.backup.RepositoryMemory;
 import io.kumki.agent.features.citus.RestorePoints;
 import io.kumki.common.sql.Sql;
 import io.kumki.health.Finding;
+import io.kumki.health.Question;
+import io.kumki.restapi.BackupStatus;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Instant;
@@ -59,5 +62,16 @@ final class Archiving {
     static Optional<Instant> until(Connection connection) throws SQLException {
         return Sql.value(connection, UNTIL)
                 .map(seconds -> Instant.ofEpochSecond(Long.parseLong(seconds)));
+    }
+
+    static Optional<Finding> vanished(BackupStatus backups) {
+        return backups.error()
+                .filter(error -> error.startsWith(RepositoryMemory.VANISHED))
+                .map(_ ->
+                        Finding.Check.backups
+                                .critical(
+                                        RepositoryMemory.VANISHED + ", so its WAL piles up",
+                                        RepositoryMemory.REMEDY + ".")
+                                .answers(Question.Answer.no, Question.restore));
     }
 }

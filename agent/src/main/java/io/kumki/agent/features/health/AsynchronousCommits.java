@@ -6,8 +6,10 @@ import io.kumki.health.Question;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
-/** Finds the databases and roles whose commits wait for no standby. */
+/** Finds the databases, roles and subscriptions whose commits wait for no standby. */
 final class AsynchronousCommits {
 
     private static final int MOST_NAMED = 5;
@@ -31,26 +33,50 @@ final class AsynchronousCommits {
             WHERE lower(value) IN ('off', 'local', 'false', 'no', '0') ORDER BY 1
             """;
 
+    /**
+     * Their workers have a setting of their own, which is off by default. pglogical names each
+     * origin after its slot.
+     */
+    private static final String SUBSCRIPTIONS =
+            """
+            SELECT format('the subscription %I in the database %I', subname, datname) FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
+            WHERE subenabled AND lower(subsynccommit) IN ('off', 'local', 'false', 'no', '0')
+            UNION ALL SELECT 'pglogical''s subscription ' || roname FROM pg_replication_origin
+            WHERE starts_with(roname, 'pgl_') AND current_setting('pglogical.synchronous_commit', true) = 'off'
+            ORDER BY 1
+            """;
+
     private AsynchronousCommits() {}
 
     /** Call this only on a primary in a synchronous mode. */
     static List<Finding> of(Connection connection) throws SQLException {
-        List<String> places = Sql.column(connection, PLACES);
+        return Stream.of(
+                        finding(
+                                Sql.column(connection, PLACES),
+                                "so a failover can lose those commits",
+                                "Reset it with ALTER DATABASE or ALTER ROLE. A transaction that may be lost can use SET LOCAL."),
+                        finding(
+                                Sql.column(connection, SUBSCRIPTIONS),
+                                "so a failover can lose rows that the publisher won't send again",
+                                "Run ALTER SUBSCRIPTION NAME SET (synchronous_commit = on). For pglogical, set pglogical.synchronous_commit to on."))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    private static Optional<Finding> finding(List<String> places, String effect, String remedy) {
         if (places.isEmpty()) {
-            return List.of();
+            return Optional.empty();
         }
         String named =
                 String.join(", ", places.stream().limit(MOST_NAMED).toList())
                         + (places.size() > MOST_NAMED
                                 ? " and " + (places.size() - MOST_NAMED) + " more"
                                 : "");
-        return List.of(
+        return Optional.of(
                 Finding.Check.parameters
                         .warning(
-                                "synchronous_commit is off or local for "
-                                        + named
-                                        + ", so a failover can lose those commits",
-                                "Reset it with ALTER DATABASE or ALTER ROLE. A transaction that may be lost can use SET LOCAL.")
+                                "synchronous_commit is off or local for " + named + ", " + effect,
+                                remedy)
                         .answers(Question.Answer.at_risk, Question.failover)
                         .openly(
                                 "a failover can lose some commits, because synchronous_commit is off for them"));

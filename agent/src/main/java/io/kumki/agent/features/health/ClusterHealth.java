@@ -63,6 +63,7 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
     private final LoopClock clock;
     private final Supplier<Optional<ClusterView>> lastView;
     private final LocalFacts local;
+    private final Fitness fitness;
     private final SharedWork<Examination> examinations;
     private final SharedWork<MemberFacts> facts;
     private final SharedWork<MemberFacts> newFacts;
@@ -76,7 +77,9 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
             HttpPeers peers,
             LoopClock clock,
             Supplier<Optional<ClusterView>> lastView,
-            LocalFacts local) {
+            LocalFacts local,
+            Fitness fitness) {
+        this.fitness = fitness;
         this.store = store;
         this.peers = peers;
         this.clock = clock;
@@ -197,7 +200,9 @@ public final class ClusterHealth implements HealthControl, Evidence.Members {
 
     @Override
     public Future<MemberFacts> facts(Freshness freshness) {
-        return (freshness == Freshness.NEW ? newFacts : facts).get(Duration.ZERO);
+        return freshness == Freshness.NEW
+                ? newFacts.get(Duration.ZERO).onSuccess(_ -> fitness.testsRepeated())
+                : facts.get(Duration.ZERO);
     }
 
     @Override

@@ -50,11 +50,13 @@ final class DatabaseSurvey {
             UNION SELECT plugin FROM pg_replication_slots WHERE database = current_database()
             """;
 
+    /** pg_depend omits the built-in collations. */
     private static final String CHANGED_COLLATION =
             """
             WITH used AS MATERIALIZED (
               SELECT oid, collname, collversion FROM pg_collation WHERE collversion IS NOT NULL
-              AND oid IN (SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass))
+              AND oid IN (SELECT refobjid FROM pg_depend WHERE refclassid = 'pg_collation'::regclass
+                    UNION SELECT unnest(indcollation) FROM pg_index))
             SELECT collname FROM used WHERE collversion <> pg_collation_actual_version(oid)
             """;
 

@@ -160,7 +160,8 @@ public final class LocalFacts {
                                     lostSlots(connection).stream(),
                                     Losses.ofUnloggedTables(connection, postgres.get()).stream())
                             .toList(),
-                    Losses.logicalSlots(connection));
+                    Losses.logicalSlots(connection),
+                    Workers.subscriptions(connection));
         }
     }
 
@@ -182,7 +183,17 @@ public final class LocalFacts {
                 ? List.of()
                 : Losses.ofSlots(
                         primary,
-                        SlotDefinitions.policy(config.get().values(), postgres.get().useSlots()));
+                        SlotDefinitions.policy(config.get().values(), postgres.get().useSlots()),
+                        this::syncedSlots);
+    }
+
+    private List<String> syncedSlots() {
+        return cluster().stream()
+                .flatMap(known -> known.members().values().stream())
+                .filter(member -> member.streams() && !member.tags().nofailover())
+                .flatMap(member -> PeerTests.of(postgres.get(), member).stream())
+                .flatMap(standby -> standby.syncedSlots().stream())
+                .toList();
     }
 
     private List<Finding> unloggedTables(Connection primary) throws SQLException {
@@ -206,6 +217,7 @@ public final class LocalFacts {
         findings.addAll(
                 EditionNotes.of(config, postgres.get(), now.settings(), pending.configFile()));
         findings.addAll(versions.ofPrograms());
+        view.backup().flatMap(Archiving::vanished).ifPresent(findings::add);
         if (now.leadership().held(view.nowNanos())) {
             fencing(now).ifPresent(findings::add);
             view.citus().ifPresent(citus -> findings.addAll(citus(citus)));
@@ -227,6 +239,8 @@ public final class LocalFacts {
         ServerQuestions questions = answers.questions;
         if (primary) {
             questions.check("its commits", () -> WriteChecks.of(connection), Question.write);
+            questions.check(
+                    "its subscriptions and jobs", () -> Workers.of(connection, postgres.get()));
             questions.check(
                     "its transactions", () -> transactions(connection, answers), Question.write);
         }

@@ -17,18 +17,21 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 
 /** What only the primary has, so that a change of leader loses it. Calls block. */
 final class Losses {
 
     private static final Duration SQL_LIMIT = Duration.ofSeconds(2);
 
-    /** Without those that PostgreSQL copies itself, and those of a table's or a shard's copy. */
+    /**
+     * Without those of a table's or a shard's copy. The last column says whether PostgreSQL should
+     * copy it itself.
+     */
     private static final String LOGICAL_SLOTS =
             """
-            SELECT slot_name, database, plugin FROM pg_replication_slots s
+            SELECT slot_name, database, plugin, to_jsonb(s) ->> 'failover' = 'true' FROM pg_replication_slots s
             WHERE slot_type = 'logical' AND NOT temporary AND slot_name !~ '^(pg_[0-9]+_sync_|citus_shard_)'
-              AND (to_jsonb(s) ->> 'failover' = 'true' AND current_setting('sync_replication_slots', true) = 'on') IS NOT TRUE
             ORDER BY 1
             """;
 
@@ -70,8 +73,22 @@ final class Losses {
         return slots;
     }
 
-    /** A slot in {@code ignore_slots} is known to the operator, so it is only a note. */
-    static List<Finding> ofSlots(Connection primary, SlotPolicy policy) throws SQLException {
+    /**
+     * A slot in {@code ignore_slots} is known to the operator, so it is only a note.
+     *
+     * @param synced the slots of which a standby that may lead has a lasting copy. It is asked only
+     *     if there is a failover slot
+     */
+    static List<Finding> ofSlots(
+            Connection primary, SlotPolicy policy, Supplier<List<String>> synced)
+            throws SQLException {
+        List<String> failover =
+                Sql.column(
+                        primary,
+                        "SELECT name FROM ("
+                                + LOGICAL_SLOTS
+                                + ") s (name, database, plugin, failover) WHERE failover");
+        List<String> copied = failover.isEmpty() ? List.of() : synced.get();
         return Sql.rows(
                         primary,
                         row ->
@@ -88,6 +105,7 @@ final class Losses {
                                         Slot.Sync.NONE),
                         LOGICAL_SLOTS)
                 .stream()
+                .filter(slot -> !copied.contains(slot.name()))
                 .filter(slot ->
                         !policy.used()
                                 || !(policy.permanent().get(slot.name())
@@ -98,13 +116,15 @@ final class Losses {
                                     + slot.name()
                                     + ", so its consumer would miss changes";
                     String remedy =
-                            policy.used()
-                                    ? "To keep it, run kumkictl edit-config -s 'slots.%s={type: logical, database: %s, plugin: %s}'."
-                                            .formatted(
-                                                    slot.name(),
-                                                    inYaml(slot.database()),
-                                                    inYaml(slot.plugin()))
-                                    : "To keep it, set postgresql.use_slots to true, and list it in slots.";
+                            failover.contains(slot.name())
+                                    ? "No standby shows it as synced. Set sync_replication_slots and hot_standby_feedback to on, and let its consumer advance."
+                                    : policy.used()
+                                            ? "To keep it, run kumkictl edit-config -s 'slots.%s={type: logical, database: %s, plugin: %s}'."
+                                                    .formatted(
+                                                            slot.name(),
+                                                            inYaml(slot.database()),
+                                                            inYaml(slot.plugin()))
+                                            : "To keep it, set postgresql.use_slots to true, and list it in slots.";
                     return (policy.ignored().stream().anyMatch(entry -> entry.matches(slot))
                                     ? Check.slots.note(problem, remedy)
                                     : Check.slots.warning(problem, remedy))

@@ -18,9 +18,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.postgresql.util.PSQLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Logs in to another member's server, at the address that it has published. Calls block. */
 record PeerTests(PostgresConfig config, String member, UrlPlace place, String database) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(PeerTests.class);
 
     private static final Duration SQL_LIMIT = Duration.ofSeconds(2);
     private static final int DEFAULT_PORT = 5432;
@@ -60,11 +64,32 @@ record PeerTests(PostgresConfig config, String member, UrlPlace place, String da
         return List.of(SelfTest.ended(Kind.rewind, member, obstacleToRewind()));
     }
 
+    /**
+     * The failover slots that this standby could serve after its promotion. One that can't be asked
+     * shows none.
+     */
+    List<String> syncedSlots() {
+        try (Connection there = PgConnections.open(as(rewinder()), SQL_LIMIT)) {
+            return Sql.column(
+                    there,
+                    "SELECT slot_name FROM pg_replication_slots WHERE synced AND NOT temporary AND invalidation_reason IS NULL");
+        } catch (SQLException e) {
+            LOG.atWarn()
+                    .addKeyValue("member", member)
+                    .addKeyValue("error", Sql.message(e))
+                    .log("can't ask a standby for its copies of the failover slots");
+            return List.of();
+        }
+    }
+
+    private Credentials rewinder() {
+        return config.rewind().username().isPresent() ? config.rewind() : config.superuser();
+    }
+
     private Optional<String> obstacleToRewind() {
-        Credentials role =
-                config.rewind().username().isPresent() ? config.rewind() : config.superuser();
+
         try (Connection local = PgConnections.open(Target.local(config, "health"), SQL_LIMIT);
-                Connection there = PgConnections.open(as(role), SQL_LIMIT)) {
+                Connection there = PgConnections.open(as(rewinder()), SQL_LIMIT)) {
             if (Sql.value(local, HINTS).isEmpty()) {
                 return Optional.of("it has neither wal_log_hints nor data checksums");
             }

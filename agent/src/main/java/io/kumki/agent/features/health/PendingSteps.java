@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -21,8 +22,9 @@ import java.util.stream.Stream;
  *
  * @param configFile {@code kumkictl install} leaves a file {@code installed/pending_STEP} beside it
  *     for each postponed step
+ * @param volume the refusal to copy data without its volume
  */
-public record PendingSteps(Optional<Path> configFile) {
+public record PendingSteps(Optional<Path> configFile, Supplier<Optional<Finding>> volume) {
     private static final String PREFIX = "pending_";
     private static final String PASSWORDS = "passwords";
 
@@ -45,6 +47,7 @@ public record PendingSteps(Optional<Path> configFile) {
                                 .filter(Files::isDirectory)
                                 .map(directory -> ofInstall(directory, rotating))
                                 .orElse(List.of()));
+        volume.get().ifPresent(findings::add);
         if (!configured.equals(siteInForce)) {
             findings.add(
                     Check.restarts

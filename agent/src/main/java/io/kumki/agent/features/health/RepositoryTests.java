@@ -3,6 +3,7 @@ package io.kumki.agent.features.health;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.features.backup.BackupFiles;
+import io.kumki.agent.features.backup.LineKeeper;
 import io.kumki.agent.features.backup.PgBackRest;
 import io.kumki.agent.features.backup.WriteTrial;
 import io.kumki.agent.features.backup.restore.BackupChoice;
@@ -15,20 +16,26 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Tests the backups' repository, and changes none of its backups. Calls block. */
 record RepositoryTests(PgBackRest tool) {
 
     List<SelfTest> readAndWrite() throws IOException {
         PgBackRest.list(tool.info());
-        new WriteTrial(tool).run();
-        return List.of(SelfTest.passed(Kind.repository, ""));
+        return List.of(
+                new WriteTrial(tool).run()
+                        ? SelfTest.passed(Kind.repository, "")
+                        : SelfTest.failed(
+                                Kind.repository,
+                                "untested",
+                                "only the repository's host has repo1-path"));
     }
 
     /** Runs on the primary. It chooses a backup as a restore to the present would. */
     List<SelfTest> newestBackup(String systemIdentifier, int timeline) throws IOException {
         PostgresConfig postgres = tool.postgres();
-        JsonNode stanza = tool.info();
+        JsonNode stanza = tool.infoUpTo(timeline);
         List<BaseBackup> usable =
                 BaseBackup.usable(
                         stanza,
@@ -56,9 +63,14 @@ record RepositoryTests(PgBackRest tool) {
         BaseBackup backup = choice.backup().get();
         Optional<String> gap =
                 new BackupFiles(tool, stanza, backup.label(), backup.repository()).laterGap();
-        return List.of(
-                files,
-                SelfTest.ended(
-                        Kind.archive, "", gap.map(segment -> "it lacks the segment " + segment)));
+        return Stream.concat(
+                        Stream.of(
+                                files,
+                                SelfTest.ended(
+                                        Kind.archive,
+                                        "",
+                                        gap.map(segment -> "it lacks the segment " + segment))),
+                        LineKeeper.foreign(tool, timeline).stream())
+                .toList();
     }
 }

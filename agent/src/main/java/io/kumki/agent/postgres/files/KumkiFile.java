@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.files;
 
+import io.kumki.dcs.cluster.LineRecord;
+
 /**
  * Every file and directory that Kumki creates in or beside a data directory. The names are stored
  * formats. It generates docs/reference/files.md.
@@ -35,6 +37,11 @@ public enum KumkiFile {
             Place.INSIDE,
             "Its number says which restore this data belongs to.",
             "no"),
+    SURVIVOR(
+            LineRecord.SURVIVOR_REQUEST,
+            Place.INSIDE,
+            "`kumkictl survive` has run, and the agent has yet to record that in the backups' repository.",
+            "no. An old member could then lead again"),
     SINGLE(
             "kumki.single",
             Place.INSIDE,

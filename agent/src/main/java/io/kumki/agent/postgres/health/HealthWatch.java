@@ -20,6 +20,7 @@ public final class HealthWatch {
     private final ServerSetup installation;
     private final VolumeWatch volumes;
     private final ArchiverWatch archiver = new ArchiverWatch();
+    private final StandbyCrashes crashes = new StandbyCrashes();
     private final LongSupplier clock;
     private final InstantSource wall;
     private final AtomicReference<Look> last = new AtomicReference<>(Look.NONE);
@@ -50,6 +51,9 @@ public final class HealthWatch {
     }
 
     public LocalServer examined(LocalServer server) {
+        if (server.answer().isPresent()) {
+            crashes.answers(clock.getAsLong());
+        }
         if (server.primary()) {
             archiver.look(installation.walDirectory(), clock.getAsLong());
         } else if (new ArchiveBacklog(installation.dataDir()).exists()) {
@@ -61,6 +65,7 @@ public final class HealthWatch {
         }
         return server.withHealth(
                 new Health(volumes.look().withArchiverStuck(archiver.stuckOn()), cause(server))
+                        .withStandbyCrashes(crashes.described())
                         .withArchiveBacklog(archiver.backlog(wall.instant()))
                         .withRedoBytes(new RedoSize(installation).of(server)));
     }
@@ -69,6 +74,7 @@ public final class HealthWatch {
     public LocalServer remembered(LocalServer server) {
         return server.withHealth(
                 new Health(volumes.last().withArchiverStuck(archiver.stuckOn()), last.get().cause())
+                        .withStandbyCrashes(crashes.described())
                         .withArchiveBacklog(archiver.backlog(wall.instant())));
     }
 
@@ -111,6 +117,10 @@ public final class HealthWatch {
                                 : Optional.<Health.Cause>empty())
                         .or(() -> CrashCauseFinder.said(installation.dataDir(), wall.instant()));
         last.set(new Look(OptionalLong.of(now), cause));
+        if (before.atNanos().isEmpty()
+                && server.control().filter(LocalServer.ControlData::standbySignal).isPresent()) {
+            crashes.crashed(cause, now);
+        }
         return cause;
     }
 }

@@ -10,6 +10,7 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.data.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.agent.postgres.settings.BootstrapAccess;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
 import io.kumki.agent.postgres.settings.OverriddenParameters;
@@ -310,11 +311,21 @@ public final class ServerConfiguration {
     /** A running server keeps its previous rules. Only a start fails on invalid ones. */
     private void lookAtAccessRules(ProcessIdentity server) {
         try {
-            installation.accessProblems(
+            List<List<Optional<String>>> wrong =
                     heartbeat.ask(
-                            server,
-                            WAIT,
-                            connection -> accessProblems(Sql.textRows(connection, WRONG_RULES))));
+                            server, WAIT, connection -> Sql.textRows(connection, WRONG_RULES));
+            installation.accessProblems(accessProblems(wrong));
+            if (isLoadable(wrong)
+                    && !files.clientsHeldOff()
+                    && !BootstrapAccess.runs(installation.dataDir())) {
+                // a fallback must not bring back a rule that the server has dropped since its start
+                ConfigBackups.updateAccessRules(installation.config());
+            }
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.toString())
+                    .log(
+                            "can't update pg_hba.conf.backup, so a start with broken rules would fall back to older ones");
         } catch (SQLException e) {
             LOG.atDebug()
                     .addKeyValue("error", e.getMessage())
@@ -323,8 +334,12 @@ public final class ServerConfiguration {
     }
 
     /** One rule that can't be read keeps the whole file from being loaded. */
+    private static boolean isLoadable(List<List<Optional<String>>> wrongRules) {
+        return wrongRules.stream().noneMatch(row -> row.get(1).isEmpty());
+    }
+
     static List<String> accessProblems(List<List<Optional<String>>> wrongRules) {
-        boolean loaded = wrongRules.stream().noneMatch(row -> row.get(1).isEmpty());
+        boolean loaded = isLoadable(wrongRules);
         String loadedAnyway = "; this rule can't match, all others are in force";
         return wrongRules.stream()
                 .map(row ->

@@ -1,8 +1,10 @@
 package io.kumki.agent.postgres.process;
 
+import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * Steps that an extension adds to the server's life. They run on the operation's thread and may
@@ -43,5 +45,15 @@ public interface ServerHooks {
     /** Right before the signal of any clean stop. Returns within {@code limit}. */
     default StopPermit permitCleanStop(Duration limit) throws InterruptedException {
         return StopPermit.free();
+    }
+
+    /** Why the empty data directory mustn't be filled without an operator's request. */
+    default Optional<String> refusesFirstCopy() throws IOException {
+        return Optional.empty();
+    }
+
+    /** Why this standby couldn't do all of a leader's job. It doesn't block. */
+    default Optional<String> unfit() {
+        return Optional.empty();
     }
 }

@@ -53,6 +53,9 @@ public final class ServerStarter {
     /** Two small reads each time. */
     private static final Duration STEP = Duration.ofMillis(10);
 
+    /** A server refuses its configuration before it begins to recover. */
+    private static final Duration QUICK_FAILURE = Duration.ofSeconds(10);
+
     private final ServerSetup installation;
     private final ServerProcess process;
     private final ConfigFiles files;
@@ -129,35 +132,44 @@ public final class ServerStarter {
                 || covered.refusesData()) {
             return new Started(first, pending);
         }
-        Optional<ProvenConfiguration> proven =
-                ProvenConfiguration.insteadOf(parameters, installation, standby);
-        if (proven.isEmpty()) {
-            return new Started(first, pending);
+        List<ProvenConfiguration> tries =
+                ProvenConfiguration.insteadOf(parameters, installation, standby)
+                        .map(all -> all.smallestFirst(parameters))
+                        .orElse(List.of());
+        if (deadline.elapsed().compareTo(QUICK_FAILURE) > 0) {
+            // each try would repeat a long recovery
+            tries =
+                    tries.reversed().stream()
+                            .filter(one -> one.accessRules().isEmpty())
+                            .limit(1)
+                            .toList();
         }
-        LOG.atWarn()
-                .addKeyValue("reason", reason)
-                .addKeyValue("changed", proven.get().described())
-                .log("trying to start with the configuration of the last start that succeeded");
-        OperationResult second =
-                launch(
-                        proven.get().parameters(),
-                        role,
-                        more,
-                        recovers,
-                        deadline,
-                        cancellation,
-                        proven.get().accessRules());
-        if (second instanceof OperationResult.Failed) {
-            // so the configuration isn't the cause, and the next start uses the new one again
-            return new Started(first, pending);
+        for (ProvenConfiguration proven : tries) {
+            LOG.atWarn()
+                    .addKeyValue("reason", reason)
+                    .addKeyValue("changed", proven.described())
+                    .log("trying to start with the configuration of the last start that succeeded");
+            OperationResult next =
+                    launch(
+                            proven.parameters(),
+                            role,
+                            more,
+                            recovers,
+                            deadline,
+                            cancellation,
+                            proven.accessRules());
+            if (next instanceof OperationResult.Cancelled) {
+                return new Started(next, pending);
+            }
+            if (!(next instanceof OperationResult.Failed)) {
+                installation.notStartable(Optional.of(proven.problem()));
+                SortedMap<String, ParameterChange> waiting = new TreeMap<>(proven.changes());
+                waiting.putAll(pending);
+                return new Started(next, waiting);
+            }
         }
-        if (second instanceof OperationResult.Cancelled) {
-            return new Started(second, pending);
-        }
-        installation.notStartable(Optional.of(proven.get().problem()));
-        SortedMap<String, ParameterChange> waiting = new TreeMap<>(proven.get().changes());
-        waiting.putAll(pending);
-        return new Started(second, waiting);
+        // so the configuration isn't the cause, and the next start uses the new one again
+        return new Started(first, pending);
     }
 
     /** Failed only if the process ended by itself: it may have refused its configuration. */

@@ -7,13 +7,17 @@ import io.kumki.dcs.cluster.ParameterChange;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +50,14 @@ public record ProvenConfiguration(
                     "ident_file",
                     "hot_standby",
                     "synchronous_standby_names");
+
+    /** The parameters that only a start can refuse. */
+    private static final Pattern SUSPECTS =
+            Pattern.compile(
+                    "shared_.*|ssl.*|huge_page.*|max_.*|wal_(level|buffers)|.*_(buffers|type|method)|log_directory|logging_collector|dynamic_library_path");
+
+    /** Each try delays the start by about a tenth of a second. */
+    private static final int MOST_SINGLE_TRIES = 6;
 
     /**
      * @param failed the parameters of the start that failed
@@ -122,6 +134,44 @@ public record ProvenConfiguration(
                     .log("the access rules of the last start can't be read");
             return Optional.empty();
         }
+    }
+
+    /**
+     * What to try, the smallest change first, so that the fallback undoes only what keeps the
+     * server from starting. This is the last.
+     *
+     * @param failed the parameters of the start that failed
+     */
+    public List<ProvenConfiguration> smallestFirst(SortedMap<String, String> failed) {
+        List<String> suspects =
+                changes.keySet().stream().filter(SUSPECTS.asMatchPredicate()).toList();
+        List<String> all = List.copyOf(changes.keySet());
+        List<ProvenConfiguration> tries = new ArrayList<>();
+        tries.add(only(List.of(), accessRules, failed));
+        Stream.concat(suspects.stream(), all.stream())
+                .distinct()
+                .limit(MOST_SINGLE_TRIES)
+                .forEach(name -> tries.add(only(List.of(name), Optional.empty(), failed)));
+        tries.add(only(suspects, Optional.empty(), failed));
+        tries.add(only(all, Optional.empty(), failed));
+        tries.add(only(suspects, accessRules, failed));
+        tries.add(this);
+        return tries.stream()
+                .filter(one -> !one.changes.isEmpty() || one.accessRules.isPresent())
+                .distinct()
+                .toList();
+    }
+
+    private ProvenConfiguration only(
+            List<String> names, Optional<String> rules, SortedMap<String, String> failed) {
+        SortedMap<String, String> values = new TreeMap<>(failed);
+        values.keySet().removeAll(names);
+        names.stream()
+                .filter(parameters::containsKey)
+                .forEach(name -> values.put(name, parameters.get(name)));
+        SortedMap<String, ParameterChange> undone = new TreeMap<>(changes);
+        undone.keySet().retainAll(names);
+        return new ProvenConfiguration(values, rules, undone);
     }
 
     /** The names and wanted values that were left out, for people. */

@@ -82,14 +82,23 @@ public final class BackupCommand extends CtlCommand {
         @Option(names = "--on-leader", description = "use the leader even if backup.standby is set")
         private boolean onLeader;
 
+        @Option(
+                names = "--new-repository",
+                description =
+                        "accept that the earlier backups have vanished, and begin with a full one")
+        private boolean newRepository;
+
         @Option(names = "--no-wait", description = "return as soon as the request is accepted")
         private boolean noWait;
 
         @Override
         protected int run(ClusterAccess cluster) {
             ClusterBackups backups = backups(this, cluster);
-            Member member = onLeader ? backups.leader() : backups.takenBy();
-            String id = backups.request(member, type);
+            Member member = onLeader || newRepository ? backups.leader() : backups.takenBy();
+            String id =
+                    newRepository
+                            ? backups.requestInNewRepository()
+                            : backups.request(member, type);
             print(
                     "Requested a backup on "
                             + member.name()

@@ -69,6 +69,12 @@ public final class InstallCommand extends SetupCommand {
     private @Nullable String restorePoint;
 
     @Option(
+            names = "--timeline",
+            paramLabel = "NUMBER",
+            description = "recover along this timeline (default: the cluster's own)")
+    private @Nullable Integer timeline;
+
+    @Option(
             names = "--data-dir",
             paramLabel = "DIR",
             description = "default: /var/lib/postgresql/VERSION/CLUSTER")
@@ -111,6 +117,9 @@ public final class InstallCommand extends SetupCommand {
         if (restorePoint != null && !recover) {
             throw wrongUsage("--restore-point needs --recover.");
         }
+        if (timeline != null && (!recover || timeline < 1)) {
+            throw wrongUsage("--timeline needs --recover, and a number from 1.");
+        }
         if (timeoutSeconds < 0) {
             throw wrongUsage("--timeout must be 0 or more.");
         }
@@ -146,7 +155,8 @@ public final class InstallCommand extends SetupCommand {
                                 Optional.ofNullable(pooler),
                                 occasion(),
                                 Optional.ofNullable(time),
-                                Optional.ofNullable(restorePoint)));
+                                Optional.ofNullable(restorePoint),
+                                Optional.ofNullable(timeline)));
         Duration limit = Duration.ofSeconds(timeoutSeconds);
         if (root != null) {
             installer.writeBelow(root);

@@ -154,17 +154,26 @@ abstract class LeaderChange extends ClusterCommand {
         Optional<MemberName> chosen =
                 site.isPresent() ? Optional.empty() : candidate(view, cluster.name());
         checkCandidate(view, chosen);
-        Wish wish = new Wish(leader, chosen, time(view), waitLimit(), site);
+        Optional<OffsetDateTime> time = time(view);
         // a script's failover mustn't wait for a leader that may be dead
         if (leader.isPresent() || !force) {
-            new LossWarnings(session()).ofLeaderChange(view);
+            LossWarnings warnings = new LossWarnings(session());
+            warnings.ofLeaderChange(view);
+            chosen = warnings.ofCandidates(view, chosen, site);
         }
+        Wish wish =
+                new Wish(
+                        leader,
+                        chosen,
+                        time,
+                        waitLimit(),
+                        chosen.isPresent() ? Optional.empty() : site);
         if (!force) {
             confirm(view, cluster.name(), wish);
         }
         Member target =
                 view.leaderMember()
-                        .or(() -> chosen.flatMap(view::member))
+                        .or(() -> wish.candidate().flatMap(view::member))
                         .orElseThrow(() -> new CtlException("This cluster has no leader"));
         try (Progress _ = console().progress("Waiting for the " + action())) {
             ApiAnswer answer = strictness.check(send(target, wish));

@@ -5,6 +5,7 @@ import io.kumki.ctl.setup.Template;
 import io.kumki.health.UnloggedTables;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -52,6 +53,15 @@ record ExistingServer(JsonNode facts) {
 
     boolean hasRole(String role) {
         return facts.required("passwords").has(role);
+    }
+
+    List<String> rolesWithPassword() {
+        return facts.required("passwords")
+                .propertyStream()
+                .map(Map.Entry::getKey)
+                .filter(this::hasPassword)
+                .sorted()
+                .toList();
     }
 
     boolean hasPassword(String role) {

@@ -3,15 +3,21 @@ package io.kumki.ctl.install.adoption;
 import io.kumki.config.schema.Secrets;
 import io.kumki.ctl.install.machine.ClusterAccessRules;
 import io.kumki.ctl.install.machine.Inheritance;
+import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.HbaLine;
+import io.kumki.dcs.cluster.IpNetwork;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Chooses the settings and rules of an adopted server that its cluster takes over. */
 final class Inheriting {
@@ -92,12 +98,62 @@ final class Inheriting {
                 .isPresent();
     }
 
-    private static List<String> rules(List<HbaLine> lines, Description cluster) {
-        // At the end, a refusal of everything only repeats PostgreSQL's default, and would hide the
-        // cluster's rules.
+    /**
+     * For each network of the cluster's rules, the roles that these may admit and the server's own
+     * rules don't.
+     */
+    static Map<String, List<String>> newcomers(ExistingServer server, Description cluster) {
+        List<HbaLine> kept = withoutFinalRefusal(HbaLine.parse(server.text("accessFile")));
+        List<String> members = ClusterAccessRules.ownNetworks(cluster);
+        Map<String, List<String>> newcomers = new LinkedHashMap<>();
+        for (String network :
+                Stream.concat(members.stream(), cluster.clients().networks().stream()).toList()) {
+            List<String> roles =
+                    server.rolesWithPassword().stream()
+                            .filter(role ->
+                                    members.contains(network)
+                                            || !Clients.CLUSTER_ROLES.contains(role))
+                            .filter(role ->
+                                    kept.stream().noneMatch(line -> decides(line, role, network)))
+                            .toList();
+            if (!roles.isEmpty()) {
+                newcomers.putIfAbsent(network, roles);
+            }
+        }
+        return newcomers;
+    }
+
+    /**
+     * Whether no later rule applies to this role's logins with TLS from this network. In doubt, it
+     * doesn't.
+     */
+    private static boolean decides(HbaLine line, String role, String network) {
+        Optional<IpNetwork> wanted = IpNetwork.parse(network);
+        return line.type().matches("host(ssl)?")
+                && line.databases().contains("all")
+                && line.roles().stream()
+                        .anyMatch(token ->
+                                token.equals("all") || HbaLine.unquoted(token).equals(role))
+                && (line.address().equals("all")
+                        || wanted.isPresent()
+                                && line.network()
+                                        .filter(own -> own.contains(wanted.get()))
+                                        .isPresent());
+    }
+
+    /**
+     * At the end, a refusal of everything only repeats PostgreSQL's default, and would hide the
+     * cluster's rules.
+     */
+    private static List<HbaLine> withoutFinalRefusal(List<HbaLine> lines) {
         List<HbaLine> kept = new ArrayList<>(lines);
         int refusals = (int) lines.reversed().stream().takeWhile(HbaLine::rejects).count();
         kept.subList(kept.size() - refusals, kept.size()).removeIf(HbaLine::coversEverything);
+        return kept;
+    }
+
+    private static List<String> rules(List<HbaLine> lines, Description cluster) {
+        List<HbaLine> kept = withoutFinalRefusal(lines);
         List<String> rules = new ArrayList<>();
         if (kept.stream()
                 .anyMatch(line ->

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -90,7 +91,23 @@ public record BackupPlace(
     }
 
     private static Optional<Backup> readNewest(Bundle bundle) {
-        return newestOf(new Repository(bundle.stanza(), options(bundle)).stanza());
+        Repository repository = new Repository(bundle.stanza(), options(bundle));
+        JsonNode stanza = repository.stanza();
+        // a recovery ignores the backups of a foreign timeline
+        repository
+                .line(stanza)
+                .ifPresent(line -> {
+                    for (Iterator<JsonNode> backups = stanza.path("backup").iterator();
+                            backups.hasNext(); ) {
+                        String end = backups.next().at("/archive/stop").asText();
+                        if (end.matches("[0-9A-F]{24}")
+                                && line.dismisses(
+                                        Integer.parseUnsignedInt(end.substring(0, 8), 16))) {
+                            backups.remove();
+                        }
+                    }
+                });
+        return newestOf(stanza);
     }
 
     static Optional<Backup> newestOf(JsonNode stanza) {

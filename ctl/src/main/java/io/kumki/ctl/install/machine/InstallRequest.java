@@ -13,6 +13,7 @@ import java.util.Optional;
  * @param pooler empty to decide by PgBouncer's version
  * @param time up to which the cluster is recovered; empty for the end of the archive
  * @param restorePoint to which all Citus groups are recovered
+ * @param timeline that the recovery follows; empty for the cluster's own
  */
 public record InstallRequest(
         Optional<String> binDir,
@@ -20,7 +21,8 @@ public record InstallRequest(
         Optional<Boolean> pooler,
         Occasion occasion,
         Optional<String> time,
-        Optional<String> restorePoint) {
+        Optional<String> restorePoint,
+        Optional<Integer> timeline) {
 
     /** What the cluster has lost. */
     public enum Occasion {
@@ -41,6 +43,7 @@ public record InstallRequest(
                     Optional.empty(),
                     Optional.empty(),
                     Occasion.USUAL,
+                    Optional.empty(),
                     Optional.empty(),
                     Optional.empty());
 

@@ -214,6 +214,13 @@ public record InstalledFiles(Path root) {
         if (bundle.cluster().options().backups().isPresent()) {
             writeKeepingOld(MachineFiles.PGBACKREST, files.pgBackRest(), Disk.Access.POSTGRES);
         }
+        write(
+                MachineFiles.VOLUME_UNIT,
+                OWN_HEADER
+                        + ". Change the path if you move the data.\n[Unit]\nRequiresMountsFor="
+                        + files.software().dataDir()
+                        + "\n",
+                Disk.Access.PUBLIC);
         if (bundle.cluster().has(ChangedDefault.LOG_FILES)) {
             ServerLog.writeUnits(this);
         }

@@ -46,6 +46,13 @@ public record MachineFiles(
     /** The end of etcd's token after a recovery. */
     public static final String RECOVERED = "-recovered";
 
+    /** How the line of a recovery begins in the agent's file. */
+    public static final String RECOVERY = "  from_backup: {mode: recovery";
+
+    /** Keeps the agent from starting without the volume of its data. */
+    public static final Path VOLUME_UNIT =
+            Path.of("/etc/systemd/system/kumki.service.d/volume.conf");
+
     private static final int VERIFICATION_HOURS = 7 * 24;
 
     /** How long a hung disk may stop commits. Fast failover has shorter limits of its own. */
@@ -199,6 +206,10 @@ public record MachineFiles(
         if (has(ChangedDefault.LOG_FILES)) {
             parameters.putAll(ServerLog.PARAMETERS);
         }
+        if (inherited.isEmpty()) {
+            // the access rules require a password, which a job of pg_cron lacks
+            parameters.put("cron.use_background_workers", "on");
+        }
         inherited.ifPresent(old -> {
             parameters.putAll(old.parameters());
             rules.addAll(old.accessRules());
@@ -223,8 +234,9 @@ public record MachineFiles(
             return "  # The cluster began with the data of this machine's earlier server.";
         }
         if (request.recover()) {
-            return "  from_backup: {mode: recovery%s%s}"
+            return (RECOVERY + "%s%s%s}")
                     .formatted(
+                            request.timeline().map(number -> ", timeline: " + number).orElse(""),
                             entry("time", request.time()),
                             entry("restore_point", request.restorePoint()));
         }

@@ -2,6 +2,7 @@ package io.kumki.ctl.install.system;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.cluster.LineRecord;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -65,6 +66,25 @@ public final class Repository {
             throw failure("read", stanza.at("/repo/0/status/message").asText());
         }
         return stanza;
+    }
+
+    /** The cluster's record of its timelines, for the present database of this {@link #stanza}. */
+    public Optional<LineRecord> line(JsonNode stanza) {
+        JsonNode id = stanza.path("archive").path(stanza.path("archive").size() - 1).path("id");
+        String directory = "archive/" + cluster + "/" + id.asText();
+        return id.isTextual()
+                        && run("read", "repo-ls", directory)
+                                .output()
+                                .lines()
+                                .anyMatch(LineRecord.FILE::equals)
+                ? LineRecord.parse(
+                        run(
+                                        "read",
+                                        "--stanza=" + cluster,
+                                        "repo-get",
+                                        directory + "/" + LineRecord.FILE)
+                                .output())
+                : Optional.empty();
     }
 
     /**

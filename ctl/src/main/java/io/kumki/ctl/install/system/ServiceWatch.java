@@ -28,14 +28,45 @@ public final class ServiceWatch {
                                 .formatted(unit, unit));
     }
 
+    /**
+     * Like {@link #starting}, for a first start. One end of the agent is a failure then, because a
+     * recovery may fail only after minutes.
+     */
+    public Optional<String> startingFirst() {
+        if (SystemdUnit.kumki.restarts() > restarts.getOrDefault(SystemdUnit.kumki, 0)) {
+            throw failure(SystemdUnit.kumki);
+        }
+        return starting();
+    }
+
+    /**
+     * For a member that isn't ready at the end of the wait. Its agent may have failed before the
+     * wait began.
+     */
+    public void requireNoEarlierFailure() {
+        if (SystemdUnit.kumki.restarts() > 0) {
+            throw failure(SystemdUnit.kumki);
+        }
+    }
+
+    private static CtlException failure(SystemdUnit unit) {
+        return new CtlException(
+                "the service "
+                        + unit
+                        + " doesn't start. "
+                        + unit.lastError()
+                                .map(line -> "Its last error was:\n  " + line + "\nFor more, see")
+                                .orElse("The reason is in")
+                        + ": journalctl -u "
+                        + unit);
+    }
+
     /** Says which service isn't ready yet. Throws if one won't start. */
     public Optional<String> starting() {
         for (var service : restarts.entrySet()) {
             SystemdUnit unit = service.getKey();
             if (unit.isStopped() || unit.restarts() >= service.getValue() + TOO_MANY_RESTARTS) {
-                throw new CtlException(
-                        "the service %s doesn't start. The reason is in: journalctl -u %s"
-                                .formatted(unit, unit));
+                throw failure(unit);
             }
             if (!unit.isReady()) {
                 return Optional.of("the service " + unit + " is starting");

@@ -2,6 +2,7 @@ package io.kumki.ctl.install.system;
 
 import io.kumki.ctl.setup.Machine;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /** A service of this machine. */
@@ -33,6 +34,16 @@ public enum SystemdUnit {
 
     int restarts() {
         return Integer.parseInt(property("NRestarts"));
+    }
+
+    /** The newest line with an error in its journal. */
+    Optional<String> lastError() {
+        return LocalProgram.run(
+                        "journalctl", "--unit=" + name(), "--boot", "--output=cat", "--lines=300")
+                .output()
+                .lines()
+                .filter(line -> line.matches(".*\\b(ERROR|CRITICAL)\\b.*"))
+                .reduce((_, later) -> later);
     }
 
     public void control(String... words) {

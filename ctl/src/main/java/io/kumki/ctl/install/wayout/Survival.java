@@ -9,6 +9,7 @@ import io.kumki.ctl.install.machine.MachineChecks;
 import io.kumki.ctl.install.machine.MachineFiles;
 import io.kumki.ctl.install.machine.StrictMode;
 import io.kumki.ctl.install.machine.Trial;
+import io.kumki.ctl.install.system.LocalProgram;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.procedure.ProcedureFlow;
 import io.kumki.ctl.rest.ApiUnreachableException;
@@ -21,6 +22,7 @@ import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.LineRecord;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Tags;
@@ -43,6 +45,7 @@ import java.util.function.Supplier;
 public final class Survival {
     private static final InstalledFiles HERE = InstalledFiles.HERE;
     private static final Duration LIMIT = Duration.ofMinutes(5);
+    private static final Duration MARK_LIMIT = Duration.ofSeconds(20);
 
     /** The agent never starts data that has one of these files. */
     private static final List<String> UNUSABLE =
@@ -101,9 +104,22 @@ public final class Survival {
             if (servers == 0) {
                 etcd.create();
             }
+            if (cluster.options().backups().isPresent()) {
+                LocalProgram.require(
+                        "install",
+                        "-o",
+                        "postgres",
+                        "-g",
+                        "postgres",
+                        "-m",
+                        "600",
+                        "/dev/null",
+                        markRequest().toString());
+            }
             etcd.start();
             lead();
         }
+        reportFence();
         print(
                 self
                         + " takes writes, but has no standby. On your machine, replace each machine that is lost:");
@@ -125,8 +141,40 @@ public final class Survival {
         print("  " + cluster.name() + "/" + DeployScript.NAME);
     }
 
+    private Path data() {
+        return Path.of(session.config().value("postgresql.data_dir").orElseThrow());
+    }
+
+    /** The agent deletes this file when the repository has the mark. */
+    private Path markRequest() {
+        return data().resolve(LineRecord.SURVIVOR_REQUEST);
+    }
+
+    private void reportFence() {
+        if (cluster.options().backups().isEmpty()) {
+            session.console()
+                    .printError(
+                            "Warning: without backups, nothing keeps the lost machines from leading if they return together.");
+        } else if (Waiting.until(
+                        session,
+                        MARK_LIMIT,
+                        () ->
+                                Optional.of("the agent marks the old line as ended")
+                                        .filter(_ -> Files.exists(markRequest())))
+                .isEmpty()) {
+            print(
+                    "The backups' repository now shows that the old line has ended, so an old member that reads it won't lead.");
+        } else {
+            session.console()
+                    .printError(
+                            "Warning: the backups' repository doesn't show yet that the old line has ended. The agent keeps trying. See kumkictl backup check.");
+        }
+        print(
+                "Delete the lost machines' lines from each haproxy.cfg, and restart HAProxy. The next deploy writes a new file.");
+    }
+
     private void requireAbleToLead() {
-        Path data = Path.of(session.config().value("postgresql.data_dir").orElseThrow());
+        Path data = data();
         if (Files.notExists(data.resolve("global/pg_control"))
                 || UNUSABLE.stream().map(data::resolve).anyMatch(Files::exists)) {
             throw new CtlException(

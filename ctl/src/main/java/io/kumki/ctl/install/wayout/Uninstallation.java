@@ -101,6 +101,7 @@ public final class Uninstallation {
             debian.start();
             debian.moveAgentFilesTo(KEPT);
             ServerLog.stop();
+            Files.deleteIfExists(MachineFiles.VOLUME_UNIT);
             if (runsEtcd()) {
                 SystemdUnit.etcd.control("disable", "--now", "--no-block");
             }
@@ -209,6 +210,8 @@ public final class Uninstallation {
                 "  - restart PostgreSQL once, as Debian's server %s. Its data stays in %s"
                         .formatted(debian, debian.data()));
         print("  - write its settings, access rules and certificate to " + debian.configDir());
+        print(
+                "  - keep the rules that the cluster has added, which admit every role from the members' and the clients' networks. Remove those that you don't need");
         printList(
                 "drop these settings",
                 new PlainSettings(debian.data()).dropClusterSettings(takesBackups()));

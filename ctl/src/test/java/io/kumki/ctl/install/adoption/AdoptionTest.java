@@ -214,6 +214,7 @@ class AdoptionTest {
                         Optional.empty(),
                         InstallRequest.Occasion.USUAL,
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty());
         var files =
                 new MachineFiles(

@@ -97,6 +97,7 @@ class SiteSettingsTest {
                         Optional.empty(),
                         InstallRequest.Occasion.RECOVERY,
                         Optional.empty(),
+                        Optional.empty(),
                         Optional.empty()));
 
         assertThat(settings.updated(Map.of("etcd_sites", Map.of("lost", "q"))))

@@ -109,7 +109,7 @@ record FirstReplay(
         } else {
             requireNoGap(feed, lastCommit);
         }
-        if (!from.isClone() && timeline <= plan.newestTimeline()) {
+        if (!from.isClone() && timeline <= plan.highestTimeline()) {
             throw new IOException(
                     "timeline "
                             + timeline
@@ -171,8 +171,11 @@ record FirstReplay(
             catalog.visit(server);
         }
         if (from.isClone()) {
-            catalog.detachSubscriptions(server);
+            catalog.detach(server, postgres.listen().port());
+        } else if (from.target().isEmpty()) {
+            catalog.nameSubscriptions(server);
         }
+        catalog.namePrepared(server);
     }
 
     private void requireNoGap(ArchiveFeed feed, Optional<String> lastCommit) throws IOException {

@@ -3,6 +3,7 @@ package io.kumki.agent.features.backup.recover;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.features.backup.BackupFiles;
+import io.kumki.agent.features.backup.Branches;
 import io.kumki.agent.features.backup.PgBackRest;
 import io.kumki.agent.features.backup.restore.BackupChoice;
 import io.kumki.agent.features.backup.restore.BaseBackup;
@@ -12,17 +13,22 @@ import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.io.IOException;
 import java.time.Instant;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The backup and the WAL from which a cluster is created.
  *
  * @param timeline the value of {@code recovery_target_timeline}
- * @param lastSegment the newest one of this database in any repository
+ * @param lastSegment the newest one of that timeline
+ * @param highestSegment the newest one of the highest timeline, which may be a foreign one
  */
-record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSegment) {
+record RecoveryPlan(
+        BaseBackup backup, int major, String timeline, String lastSegment, String highestSegment) {
+
+    private static final Logger LOG = LoggerFactory.getLogger(RecoveryPlan.class);
 
     /**
      * Reads the repository. Only the stanza's present database counts, not those before a major
@@ -35,7 +41,7 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
                     "found no backup in the stanza %s (%s); check its name, the repository and the passphrase. For an empty database, remove the setting"
                             .formatted(from.source().stanza(), PgBackRest.cause(stanza)));
         }
-        JsonNode database = database(stanza);
+        JsonNode database = Branches.database(stanza);
         int major = database.path("version").asInt();
         if (new PgPrograms(tool.postgres()::files).forMajor(major).binaryMajor() != major) {
             throw new IOException(
@@ -43,9 +49,19 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
                             + major
                             + "; install that version, or correct postgresql.bin_dir");
         }
-        JsonNode archive = longestArchive(stanza);
-        String last = archive.path("max").asText();
-        int timeline = (int) from.timeline().orElse(timelineOf(last));
+        Branches branches = Branches.of(tool, stanza);
+        int timeline =
+                from.timeline().isPresent()
+                        ? (int) from.timeline().getAsLong()
+                        : ownTimeline(branches);
+        String last =
+                branches.lastSegment(timeline)
+                        .orElseThrow(() ->
+                                new IOException(
+                                        "the archive has no WAL of timeline "
+                                                + timeline
+                                                + "; correct bootstrap.from_backup.timeline. The highest one is "
+                                                + branches.highest()));
         String system = database.path("system-id").asText();
         Instant target = from.target().orElse(Instant.MAX);
 
@@ -58,13 +74,11 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
                                 stanza)
                         .backup();
         if (direct.isPresent()) {
-            return new RecoveryPlan(direct.get(), major, "current", last);
+            return new RecoveryPlan(
+                    direct.get(), major, "current", last, branches.highestSegment());
         }
         TimelineHistory history =
-                timeline == 1
-                        ? TimelineHistory.EMPTY
-                        : new TimelineHistory(
-                                true, HistoryFile.parse(tool.history(archive, timeline)));
+                new TimelineHistory(true, HistoryFile.parse(branches.historyText(timeline)));
         List<BaseBackup> usable = BaseBackup.usable(stanza, system, timeline, history);
         BaseBackup backup =
                 choose(target, usable, tool, stanza)
@@ -82,7 +96,8 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
                                                         + "; choose a time from "
                                                         + usable.getFirst().usableFrom()
                                                         + " on"));
-        return new RecoveryPlan(backup, major, Integer.toString(timeline), last);
+        return new RecoveryPlan(
+                backup, major, Integer.toString(timeline), last, branches.highestSegment());
     }
 
     private static BackupChoice choose(
@@ -91,57 +106,39 @@ record RecoveryPlan(BaseBackup backup, int major, String timeline, String lastSe
         return BackupChoice.before(target, usable, tool, stanza, BackupFiles::missingFile);
     }
 
-    int newestTimeline() {
-        return timelineOf(lastSegment);
+    int highestTimeline() {
+        return WalSegment.parse(highestSegment).timeline();
     }
 
     /** Two clusters must never continue one stanza. */
     void requireUnchanged(PgBackRest tool) throws IOException {
-        String now = longestArchive(tool.info()).path("max").asText();
-        if (now.compareTo(lastSegment) > 0) {
+        Branches now = Branches.of(tool, tool.info());
+        String own = now.lastSegment(WalSegment.parse(lastSegment).timeline()).orElse(lastSegment);
+        String arrived = own.compareTo(lastSegment) > 0 ? own : now.highestSegment();
+        if (own.compareTo(lastSegment) > 0 || arrived.compareTo(highestSegment) > 0) {
             throw new IOException(
                     "a server still archives into this stanza: %s arrived during the recovery. Stop that server, or use the mode clone"
-                            .formatted(now));
+                            .formatted(arrived));
         }
     }
 
-    private static int timelineOf(String segment) {
-        return WalSegment.parse(segment).timeline();
-    }
-
-    /** The present one of the repository that has the newest backup. */
-    private static JsonNode database(JsonNode stanza) throws IOException {
-        JsonNode repository =
-                stanza.path("backup")
-                        .path(stanza.path("backup").size() - 1)
-                        .at("/database/repo-key");
-        return stanza.path("db")
-                .valueStream()
-                .filter(db -> db.path("repo-key").equals(repository))
-                .max(Comparator.comparingInt(db -> db.path("id").asInt()))
-                .orElseThrow(() ->
-                        new IOException("the stanza has no backup any more; see pgbackrest info"));
-    }
-
-    static JsonNode longestArchive(JsonNode stanza) throws IOException {
-        JsonNode system = database(stanza).path("system-id");
-        List<JsonNode> same =
-                stanza.path("db")
-                        .valueStream()
-                        .filter(db -> db.path("system-id").equals(system))
-                        .toList();
-        return stanza.path("archive")
-                .valueStream()
-                .filter(archive -> archive.path("max").isTextual())
-                .filter(archive ->
-                        same.stream()
-                                .anyMatch(db ->
-                                        db.path("id").equals(archive.at("/database/id"))
-                                                && db.path("repo-key")
-                                                        .equals(archive.at("/database/repo-key"))))
-                .max(Comparator.comparing(archive -> archive.path("max").asText()))
-                .orElseThrow(() ->
-                        new IOException(
-                                "the stanza has no WAL of its present database; see pgbackrest info"));
+    private static int ownTimeline(Branches branches) throws IOException {
+        int own;
+        try {
+            own = branches.own();
+        } catch (Branches.Competing e) {
+            throw new IOException(
+                    e.getMessage()
+                            + ". Choose one with bootstrap.from_backup.timeline (--timeline for deploy, FROM_BACKUP_TIMELINE in the image, fromBackup.timeline in the chart)",
+                    e);
+        }
+        if (own < branches.highest()) {
+            LOG.atWarn()
+                    .addKeyValue("timeline", own)
+                    .addKeyValue("ignored", branches.describe(branches.highest()))
+                    .log(
+                            "following the timeline that the cluster has recorded, although the archive has a higher one");
+        }
+        return own;
     }
 }

@@ -44,6 +44,7 @@ record RestoredFiles(Path data) {
                     KumkiFile.PROMOTING,
                     KumkiFile.GENERATION,
                     KumkiFile.SINGLE,
+                    KumkiFile.SURVIVOR,
                     KumkiFile.NEW_COPY,
                     KumkiFile.REPLACED_DATA,
                     KumkiFile.FROM_BACKUP);

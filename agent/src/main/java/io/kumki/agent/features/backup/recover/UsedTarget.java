@@ -2,10 +2,11 @@ package io.kumki.agent.features.backup.recover;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.config.FromBackup;
+import io.kumki.agent.features.backup.Branches;
 import io.kumki.agent.features.backup.PgBackRest;
-import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.slf4j.Logger;
@@ -25,21 +26,30 @@ final class UsedTarget {
     static String mark(FromBackup from) {
         String timeline =
                 from.timeline().isPresent() ? " on timeline " + from.timeline().getAsLong() : "";
-        return from.target().map(target -> ", for the target " + target + timeline).orElse("")
+        return from.target()
+                        .map(target -> ", for the target " + target + timeline)
+                        .orElse(timeline.isEmpty() ? "" : "," + timeline)
                 + TimelineHistory.FROM_BACKUP;
     }
 
-    /** Leaves out the target if the newest timeline descends from a recovery to it. Blocks. */
+    /**
+     * Leaves out the target and the timeline if the cluster's newest timeline descends from a
+     * recovery to it. Blocks.
+     */
     static FromBackup dropFrom(FromBackup from, PgBackRest tool) throws IOException {
         if (from.isClone()
-                || from.target().isEmpty()
+                || from.target().isEmpty() && from.timeline().isEmpty()
                 || !newestHistory(tool).contains(mark(from))) {
             return from;
         }
         LOG.atWarn()
-                .addKeyValue("target", from.target().get())
+                .addKeyValue(
+                        "target",
+                        from.target()
+                                .map(Instant::toString)
+                                .orElseGet(() -> "timeline " + from.timeline().getAsLong()))
                 .log(
-                        "an earlier recovery has used this target, so the whole archive is replayed; to use it again, add or remove bootstrap.from_backup.timeline");
+                        "an earlier recovery has used this target, so the whole archive is replayed; to use it again, add or remove bootstrap.from_backup.timeline or time");
         return new FromBackup(
                 from.mode(),
                 from.source(),
@@ -54,11 +64,7 @@ final class UsedTarget {
         if (stanza.path("backup").isEmpty()) {
             return "";
         }
-        JsonNode archive = RecoveryPlan.longestArchive(stanza);
-        int timeline = WalSegment.parse(archive.path("max").asText()).timeline();
-        // the archive lacks the history of a timeline that began before the backups
-        return tool.archivedFiles(archive, "").contains(WalSegment.historyName(timeline))
-                ? tool.history(archive, timeline)
-                : "";
+        Branches branches = Branches.of(tool, stanza);
+        return branches.historyText(branches.likely());
     }
 }

@@ -138,7 +138,7 @@ record DataShelf(Path dataDir, Path live, Path shelf) {
                 throw new IOException(
                         "a restore in place doesn't support tablespaces ("
                                 + link
-                                + "); restore into a new cluster instead");
+                                + "); follow \"With tablespaces\" in docs/tasks/restore.md instead");
             }
         }
     }

@@ -135,7 +135,10 @@ record RestoreWork(
                                 restoreCommand(data),
                                 "recovery_target_timeline=" + s.timeline(),
                                 ReplayTarget.setting(target, node.citus().isPresent())),
-                        catalog::visit);
+                        server -> {
+                            catalog.visit(server);
+                            catalog.namePrepared(server);
+                        });
         verify(data, ControlFile.read(new PgPrograms(postgres::files), data));
         String result = catalog.verdict(lastCommit);
         shelf.mustBeMovable();

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Checks and adjusts the catalog of restored data, before any client sees it. Calls block. */
 public final class RestoredCatalog {
@@ -25,6 +26,7 @@ public final class RestoredCatalog {
     private final List<String> unusableNow;
     private final List<String> lost = new ArrayList<>();
     private final List<String> disabled = new ArrayList<>();
+    private final List<String> remarks = new ArrayList<>();
 
     /** Databases that are unusable on the running server too don't fail a restore. */
     RestoredCatalog(PgConnections.Target running) throws SQLException {
@@ -41,13 +43,49 @@ public final class RestoredCatalog {
         lost.addAll(halfDropped(restored));
         lost.removeAll(unusableNow);
         disableSubscriptions(restored);
+        remarks.addAll(
+                ExtensionWorkers.inEachDatabase(restored, ExtensionWorkers::disableSubscriptions));
+    }
+
+    /** For a recovery to the end of the archive, which leaves them running. */
+    public void nameSubscriptions(PgConnections.Target restored) throws SQLException {
+        remark(
+                "These subscriptions continue, but their publishers won't repeat changes that the archive lacked: ",
+                rows(
+                        restored,
+                        "SELECT subname FROM pg_subscription WHERE subenabled UNION ALL SELECT roname FROM pg_replication_origin WHERE starts_with(roname, 'pgl_') ORDER BY 1"));
+    }
+
+    /** Their application may have ended them after the target, and won't do so again. */
+    public void namePrepared(PgConnections.Target restored) throws SQLException {
+        remark(
+                "These transactions are prepared, and hold their locks until COMMIT PREPARED or ROLLBACK PREPARED: ",
+                rows(
+                        restored,
+                        "SELECT format('%L in the database %I', gid, database) FROM pg_prepared_xacts WHERE gid !~ '^citus_' ORDER BY 1 LIMIT 20"));
+    }
+
+    private void remark(String beginning, List<List<Optional<String>>> names) {
+        if (!names.isEmpty()) {
+            remarks.add(
+                    names.stream()
+                            .map(row -> row.getFirst().orElseThrow())
+                            .collect(Collectors.joining(", ", beginning, ".")));
+        }
     }
 
     /**
      * Detaches the subscriptions of a copy that runs beside its source. {@code DROP SUBSCRIPTION}
-     * would otherwise drop the source's slot.
+     * would otherwise drop the source's slot. It also turns its jobs off.
+     *
+     * @param port the copy's own
      */
-    public void detachSubscriptions(PgConnections.Target restored) throws SQLException {
+    public void detach(PgConnections.Target restored, int port) throws SQLException {
+        remarks.addAll(
+                ExtensionWorkers.inEachDatabase(
+                        restored,
+                        (connection, database) ->
+                                ExtensionWorkers.detach(connection, database, port)));
         disableSubscriptions(restored);
         alterSubscriptions(restored, "subslotname IS NOT NULL", "SET (slot_name = NONE)");
     }
@@ -93,9 +131,11 @@ public final class RestoredCatalog {
                         .orElse("")
                 + (disabled.isEmpty()
                         ? ""
-                        : " These subscriptions are disabled: "
-                                + String.join(", ", disabled)
-                                + ".");
+                        : " These subscriptions are disabled: " + String.join(", ", disabled) + ".")
+                + remarks.stream()
+                        .distinct()
+                        .map(sentence -> " " + sentence)
+                        .collect(Collectors.joining());
     }
 
     private static List<String> halfDropped(PgConnections.Target server) throws SQLException {

@@ -122,7 +122,7 @@ final class VerifyRun {
     }
 
     private Optional<Subject> newest() throws IOException {
-        return Subject.newest(tool.info(), s.cluster().systemIdentifier().orElse(""));
+        return Subject.newest(tool.infoUpTo(timeline()), s.cluster().systemIdentifier().orElse(""));
     }
 
     /** After a change of the timeline, the leader takes a backup if the archive has a gap. */
@@ -131,7 +131,7 @@ final class VerifyRun {
                 && (subject.timeline() < timeline()
                         || !new BackupFiles(
                                         tool,
-                                        tool.info(),
+                                        tool.infoUpTo(timeline()),
                                         subject.backup().label(),
                                         subject.repository())
                                 .leadsTo(timeline()));
@@ -193,11 +193,11 @@ final class VerifyRun {
     private void requirePossible(Subject subject) throws CannotVerify {
         if (subject.timeline() > timeline()) {
             throw new CannotVerify(
-                    "the archive has WAL of timeline "
+                    "the newest backup is on timeline "
                             + subject.timeline()
                             + ", but the cluster is on timeline "
                             + timeline()
-                            + "; check whether another server archives into this stanza");
+                            + "; stop the other server that writes to this stanza, and run kumkictl backup run");
         }
         ProgramRun version =
                 Programs.run(new PgPrograms(tool.postgres()::files).call("postgres", "--version"));

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -107,21 +108,42 @@ public final class NewerTimeline {
         if (restoreCommand.isBlank()) {
             return Finding.NONE;
         }
-        // two checks can run at once
-        String probe = PROBE + "." + Thread.currentThread().threadId();
-        String filled = WalCommand.fill(restoreCommand, there.getFileName().toString(), probe);
+        Path probe = probe(dataDir);
         try {
-            ProgramRun run =
-                    Programs.run(
-                            ProgramCall.of(List.of("/bin/sh", "-c", filled))
-                                    .in(dataDir)
-                                    .within(limit));
+            ProgramRun run = fetch(dataDir, restoreCommand, there.getFileName().toString(), limit);
             if (run.ending() == ProgramRun.Ending.TIMED_OUT) {
                 return Finding.NO_ANSWER;
             }
             return run.succeeded() ? Finding.FOUND : Finding.NONE;
         } finally {
-            Files.deleteIfExists(dataDir.resolve(probe));
+            Files.deleteIfExists(probe);
         }
+    }
+
+    /** A small file of the archive. Empty if the command doesn't deliver it in time. */
+    static Optional<String> fetchText(Path dataDir, String restoreCommand, String name)
+            throws IOException {
+        Path probe = probe(dataDir);
+        try {
+            return fetch(dataDir, restoreCommand, name, LIMIT).succeeded() && Files.exists(probe)
+                    ? Optional.of(ForeignText.read(probe))
+                    : Optional.empty();
+        } finally {
+            Files.deleteIfExists(probe);
+        }
+    }
+
+    private static ProgramRun fetch(
+            Path dataDir, String restoreCommand, String name, Duration limit) {
+        String filled =
+                WalCommand.fill(
+                        restoreCommand, name, dataDir.relativize(probe(dataDir)).toString());
+        return Programs.run(
+                ProgramCall.of(List.of("/bin/sh", "-c", filled)).in(dataDir).within(limit));
+    }
+
+    /** Two checks can run at once. */
+    private static Path probe(Path dataDir) {
+        return dataDir.resolve(PROBE + "." + Thread.currentThread().threadId());
     }
 }

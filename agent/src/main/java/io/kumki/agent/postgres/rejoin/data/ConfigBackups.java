@@ -83,6 +83,21 @@ public final class ConfigBackups {
         }
     }
 
+    /**
+     * Updates the copy of {@code pg_hba.conf}. Call it when the running server has accepted that
+     * file.
+     */
+    public static void updateAccessRules(PostgresConfig config) throws IOException {
+        Path dataDir = config.files().dataDir();
+        Path file = config.files().configDir().resolve("pg_hba.conf");
+        Path copy = dataDir.resolve("pg_hba.conf.backup");
+        if (names(config).contains("pg_hba.conf")
+                && Files.exists(copy)
+                && Files.mismatch(file, copy) >= 0) {
+            write(copy, dataDir, ForeignText.read(file));
+        }
+    }
+
     private static void write(Path file, Path dataDir, String content) throws IOException {
         AtomicFiles.Access access =
                 file.startsWith(dataDir)

@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * Finds volumes that are mounted at or inside a data directory. It reads the kernel's table,
@@ -40,6 +41,20 @@ public final class MountPoints {
                                 + " Mount that volume elsewhere, and use a symbolic link");
             }
         }
+    }
+
+    /** The mount point of the volume that has this path, or would have it. */
+    public static Path of(Path path) throws IOException {
+        Path existing = path.toAbsolutePath();
+        while (!Files.exists(existing)) {
+            existing = Objects.requireNonNull(existing.getParent());
+        }
+        List<String> mounts = all();
+        Path place = existing.toRealPath();
+        while (place.getParent() != null && !mounts.contains(escaped(place) + "/")) {
+            place = place.getParent();
+        }
+        return place;
     }
 
     static boolean includes(Path realDirectory) throws IOException {
