@@ -845,6 +845,18 @@ public final class Situations {
         return this;
     }
 
+    /** The archive shows that a survivor has begun this timeline. */
+    public Situations survivor(int timeline) {
+        health = health.withSurvivorTimeline(timeline);
+        return this;
+    }
+
+    /** That member's key says that it isn't fit to lead. */
+    public Situations unfitMember(String name) {
+        change(name, member -> member.withUnfit(Optional.of(name + " can't open a database")));
+        return this;
+    }
+
     /** What the server died of. */
     public Situations diedOf(Health.Cause.Kind kind, String text) {
         health = new Health(health.volumes(), Optional.of(new Health.Cause(kind, text)));

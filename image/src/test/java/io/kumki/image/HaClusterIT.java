@@ -61,6 +61,8 @@ class HaClusterIT {
             plannedChangesCauseNoError();
             writer.stop();
 
+            assertThat(type("cat requests.log")).contains("action=POST /switchover");
+            copiedBackupsLeadToANewCluster();
             newContainersAreTheSameCluster();
             moreServicesJoin();
             follow("Stop");
@@ -179,6 +181,14 @@ class HaClusterIT {
     }
 
     /** Even the loss of {@code .env} changes nothing. */
+    private void copiedBackupsLeadToANewCluster() {
+        follow("Copy the backups");
+        cluster.compose("down", "-v");
+        type(block("Recover from that copy").replace("psql -c \"TABLE orders\"", ""));
+        cluster.environment.put("PORT", String.valueOf(cluster.port("haproxy", 5000)));
+        requireAllRows();
+    }
+
     private void newContainersAreTheSameCluster() {
         cluster.compose("down");
         cluster.environment.remove("COMPOSE_PROJECT_NAME");
@@ -287,7 +297,9 @@ class HaClusterIT {
     /** With the page's function and variables, but this run's port and image. */
     private String type(String commands) {
         List<String> definitions =
-                page.lines().filter(line -> line.matches("kumkictl\\(\\).*|export PG.*")).toList();
+                page.lines()
+                        .filter(line -> line.matches("(kumkictl|on_node)\\(\\).*|export PG.*"))
+                        .toList();
         return cluster.type(
                 (String.join("\n", definitions) + "\n" + commands)
                         .replace("PGPORT=5000", "PGPORT=$PORT")

@@ -1047,6 +1047,7 @@ paths:
                 properties:
                   losses: {type: array, items: {$ref: '#/components/schemas/HealthFinding'}, description: what a change of leader would lose}
                   logical_slots: {type: object, additionalProperties: {type: string}, description: the database of each logical slot}
+                  subscriptions: {type: array, items: {type: string}, description: their publishers don't repeat what replaced data lacks}
                   parameters: {type: object, additionalProperties: {type: string}}
                   slots: {type: array, items: {type: object, additionalProperties: true}}
                   archiver_fails_on: {type: string}
@@ -1104,7 +1105,7 @@ paths:
         required: false
         content:
           application/json:
-            schema: {type: object, properties: {type: {type: string, enum: [full, diff, incr], default: diff}}}
+            schema: {type: object, properties: {type: {type: string, enum: [full, diff, incr], default: diff}, new_repository: {type: boolean, default: false, description: accept that the earlier backups have vanished}}}
       responses:
         '202':
           description: accepted; GET /backup shows progress and result
@@ -1680,7 +1681,7 @@ components:
     Losses:
       name: losses
       in: query
-      description: With any value the answer has only the fields losses and logical_slots
+      description: With any value the answer has only the fields losses, logical_slots and subscriptions
       schema: {type: string}
     LastEventId:
       name: Last-Event-ID

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -303,7 +304,9 @@ class ClusterIT {
                                     .has("max_connections"),
                     () -> node.json("/patroni").toString());
         }
-        for (TestNode node : cluster.nodes) {
+        // a standby whose primary has a higher limit ends, and its agent starts it by itself
+        for (TestNode node :
+                Stream.concat(cluster.others(leader).stream(), Stream.of(leader)).toList()) {
             assertThat(node.send("POST", "/restart", "{}").orElseThrow().body())
                     .isEqualTo("restarted successfully");
         }

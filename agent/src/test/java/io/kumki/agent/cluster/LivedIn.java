@@ -32,6 +32,16 @@ final class LivedIn {
     static final List<String> ONLY_ON_THE_PRIMARY =
             List.of("rows of carts", "sequence tickets", "slot lived_feed");
 
+    /** A restore to a time also disables the subscription. */
+    static final List<String> AFTER_A_RESTORE =
+            List.of(
+                    "rows of carts",
+                    "sequence tickets",
+                    "slot lived_feed",
+                    "subscription lived_prices");
+
+    static final String SUBSCRIPTION = "subscription lived_prices";
+
     static final String UNLOGGED_WARNING = "empties the unlogged tables";
 
     static final String SLOT_WARNING = "loses the logical slot lived_feed";
@@ -58,7 +68,7 @@ final class LivedIn {
         assertThat(load.exitCode()).as(load.output()).isZero();
         last = fingerprint(primary, DATABASE);
         assertThat(last)
-                .containsKeys("rows of carts", "slot lived_feed", "prepared payment")
+                .containsKeys("rows of carts", "slot lived_feed", "prepared payment", SUBSCRIPTION)
                 .containsEntry("login from 127.0.0.1", "scram-sha-256")
                 .containsEntry("setting of the server", "Secr3t of the server");
     }
@@ -67,7 +77,14 @@ final class LivedIn {
     static String withTablespace(String yaml, TestNode node) {
         Set<UserSettings> space = Set.of(UserSettings.TABLESPACE);
         UserSettings.prepare(space, node);
-        return withParameters(UserSettings.applied(space, yaml, node.dir));
+        return withCron(withParameters(UserSettings.applied(space, yaml, node.dir)));
+    }
+
+    /** Only Debian's own version of PostgreSQL has pg_cron here. */
+    static String withCron(String yaml) {
+        return new YamlFile(yaml)
+                .setAll(TestCluster.DCS_PARAMETERS, "{shared_preload_libraries: pg_cron}")
+                .text();
     }
 
     /** For a restore in place, which refuses tablespaces. */
@@ -130,6 +147,12 @@ final class LivedIn {
         try (Connection connection = connect(primary, database)) {
             Sql.textRows(connection, "SELECT * FROM public.fingerprint()")
                     .forEach(row -> pairs.put(row.get(0).orElseThrow(), row.get(1).orElse("")));
+        }
+        if (primary.query("SELECT to_regclass('cron.job') IS NOT NULL").equals("t")) {
+            pairs.put(
+                    "jobs",
+                    primary.query(
+                            "SELECT string_agg(concat_ws(' ', jobname, schedule, command, active), ', ') FROM cron.job"));
         }
         return pairs;
     }

@@ -45,7 +45,7 @@ final class RestoreCluster implements AutoCloseable {
     }
 
     LivedIn startLivedIn() throws Exception {
-        edit = LivedIn::withParameters;
+        edit = yaml -> LivedIn.withCron(LivedIn.withParameters(yaml));
         start(leader);
         LivedIn lived = new LivedIn(cluster.awaitLeader(LIMIT));
         startTheRest();

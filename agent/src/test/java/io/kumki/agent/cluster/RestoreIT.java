@@ -2,6 +2,8 @@ package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -19,9 +21,16 @@ class RestoreIT {
                             "newest possible time",
                             "The last restored transaction ended at",
                             LivedIn.UNLOGGED_WARNING,
-                            LivedIn.SLOT_WARNING);
+                            LivedIn.SLOT_WARNING,
+                            "the subscription lived_prices",
+                            "These subscriptions are disabled: lived_prices",
+                            "ROLLBACK PREPARED: 'payment'");
             shop.awaitRows("1");
-            lived.assertAfter("a restore", shop.leader, LivedIn.ONLY_ON_THE_PRIMARY);
+            lived.assertAfter("a restore", shop.leader, LivedIn.AFTER_A_RESTORE);
+            assertThat(shop.ctl.prints("doctor"))
+                    .contains(
+                            "isn't confirmed, so no backup expires",
+                            "ROLLBACK PREPARED: 'payment'");
             shop.awaitSynchronous();
             shop.leader.execute("INSERT INTO public.orders VALUES (3)");
             shop.awaitRows("1,3");
@@ -41,6 +50,45 @@ class RestoreIT {
                     .containsOnlyOnce("; later commits were removed")
                     .containsOnlyOnce("undo of the restore; commits since the restore were removed")
                     .doesNotContain("no reason");
+        }
+    }
+
+    /** The steps of "With tablespaces" in docs/tasks/restore.md. */
+    @Test
+    void withATablespaceTheRefusalNamesStepsThatWork() throws Exception {
+        try (RestoreCluster shop = new RestoreCluster(1, "")) {
+            TestNode node = shop.leader;
+            node.writeConfig(
+                    TestRepository.withBackups(
+                            LivedIn.withTablespace(shop.cluster.yaml(node), node), node));
+            node.start();
+            LivedIn lived = new LivedIn(shop.cluster.awaitLeader(RestoreCluster.LIMIT));
+            TestRepository.awaitBackups(node, 1);
+            node.execute("SELECT pg_sleep(1); CREATE TABLE public.orders AS SELECT 1 AS n");
+            String target = RestoreCluster.now();
+            node.execute("DROP TABLE public.orders");
+            Path location =
+                    Path.of(
+                            node.query(
+                                    "SELECT max(pg_tablespace_location(oid)) FROM pg_tablespace"));
+            assertThat(shop.restore(1, "--to-time", target))
+                    .contains("\"With tablespaces\" in docs/tasks/restore.md");
+
+            shop.ctl.exits(0, "backup check");
+            node.stop();
+            Files.move(node.data(), node.dir.resolve("old-data"));
+            Files.move(location, node.dir.resolve("old-tablespace"));
+            Files.createDirectory(location);
+            shop.ctl.reads("it\nYes I am aware\n", 0, "remove it");
+            node.writeConfig(
+                    RecoveryManual.applied(
+                            "Recover the cluster",
+                            Files.readString(node.config()),
+                            "time: " + target));
+            node.start();
+
+            shop.awaitRows("1");
+            lived.assertAfter("the recovery", node, LivedIn.AFTER_A_RESTORE);
         }
     }
 }

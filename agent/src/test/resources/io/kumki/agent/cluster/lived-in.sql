@@ -1,4 +1,4 @@
--- What real databases have, for psql. The server needs wal_level = logical and prepared transactions. A tablespace is used if there is one.
+-- What real databases have, for psql. The server needs wal_level = logical and prepared transactions. A tablespace is used if there is one, and pg_cron if it is loaded.
 \set ON_ERROR_STOP on
 \set shop 'Bob''s "shop" a=b/ü'
 SET client_encoding = UTF8;
@@ -12,6 +12,12 @@ REVOKE ALL ON DATABASE :"shop" FROM PUBLIC;
 SET lived.secret = '';
 ALTER SYSTEM SET lived.secret = 'Secr3t of the server';
 SELECT pg_reload_conf();
+
+SELECT current_setting('shared_preload_libraries') ~ 'pg_cron' AS has_cron \gset
+\if :has_cron
+CREATE EXTENSION pg_cron;
+SELECT cron.schedule_in_database('lived_refresh', '0 0 29 2 *', 'REFRESH MATERIALIZED VIEW "Sales Ü".totals', :'shop');
+\endif
 
 \connect -reuse-previous=on postgresql:///Bob%27s%20%22shop%22%20a%3Db%2F%C3%BC?client_encoding=UTF8
 CREATE EXTENSION hstore;
@@ -36,6 +42,9 @@ SELECT setval('tickets', 100), lo_from_bytea(4711, 'large');
 GRANT SELECT ON LARGE OBJECT 4711 TO lived_staff;
 CREATE TABLE payments (id int);
 CREATE TABLE logins (name text);
+-- Its publisher is away.
+CREATE SUBSCRIPTION lived_prices CONNECTION 'host=/nonexistent' PUBLICATION prices WITH (connect = false, synchronous_commit = on);
+ALTER SUBSCRIPTION lived_prices ENABLE;
 
 -- What a user would miss, as pairs that don't depend on OIDs, the database's name or the version.
 CREATE FUNCTION public.fingerprint(OUT key text, OUT value text) RETURNS SETOF record
@@ -76,6 +85,7 @@ BEGIN
             ORDER BY line_number LIMIT 1), 'reject')
         FROM unnest('{127.0.0.1, 192.0.2.1}'::text[]) source
     UNION ALL SELECT 'slot ' || slot_name, plugin::text FROM pg_replication_slots WHERE datoid = here
+    UNION ALL SELECT 'subscription ' || subname, (subenabled, subslotname, subpublications)::text FROM pg_subscription WHERE subdbid = here
     UNION ALL SELECT 'prepared ' || gid, '' FROM pg_prepared_xacts WHERE database = current_database();
 END
 $$;

@@ -247,7 +247,7 @@ abstract class KeyValueStore implements OperatorStore {
     public Future<Optional<String>> readStorage(String name) {
         String key = path.key(STORAGE + name);
         return readBelow(
-                key,
+                path.key(STORAGE),
                 keys ->
                         keys.getKvsList().stream()
                                 .filter(found -> found.getKey().toStringUtf8().equals(key))

@@ -149,6 +149,22 @@ public final class TimelineRows {
                         "election.foreign-timeline"),
                 row("elected, and it has an archive", elected(), "leader.keeps-timeline"),
                 row(
+                        "elected, but a survivor has continued the cluster",
+                        elected().survivor(3),
+                        "leader.foreign-timeline-gives-up-lead"),
+                row(
+                        "elected on the survivor's line",
+                        elected().survivor(2),
+                        "leader.keeps-timeline"),
+                row(
+                        "a survivor has continued the cluster",
+                        race().answers(replayed(2)).survivor(3),
+                        "election.foreign-timeline"),
+                row(
+                        "a failover by hand gives up the survivor",
+                        race().answers(replayed(2)).survivor(3).request("", "n2", "").heardNobody(),
+                        "election.requested"),
+                row(
                         "elected after a leader that published no timeline",
                         elected()
                                 .memory(m ->

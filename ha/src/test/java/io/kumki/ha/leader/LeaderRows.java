@@ -44,6 +44,26 @@ public final class LeaderRows {
                         leader().unguarded("no device"),
                         "leader.unguarded-stops"),
                 row(
+                        "a survivor has continued the cluster",
+                        leader().survivor(9),
+                        "leader.ended-line-stops"),
+                row(
+                        "a survivor has continued the cluster, pause",
+                        leader().survivor(9).paused(),
+                        "leader.holds-lock"),
+                row("this is the survivor's line", leader().survivor(1), "leader.holds-lock"),
+                row(
+                        "a switchover passes an unfit member",
+                        leader().unfitMember("n3")
+                                .request("n1", "", "")
+                                .heard("n2", peer(1000))
+                                .heard("n3", peer(1000)),
+                        "switchover.chooses-candidate"),
+                row(
+                        "a switchover has only an unfit member",
+                        leader().unfitMember("n2").request("n1", "", "").heard("n2", peer(1000)),
+                        "switchover.stops-primary"),
+                row(
                         "required watchdog lost, pause",
                         leader().unguarded("no device").paused(),
                         "leader.holds-lock"),

@@ -12,6 +12,7 @@ import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
 import io.kumki.dcs.cluster.ChangedDefault;
 import io.kumki.dcs.cluster.ClusterSetting;
+import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -206,7 +207,7 @@ public record MachineFiles(
         if (has(ChangedDefault.LOG_FILES)) {
             parameters.putAll(ServerLog.PARAMETERS);
         }
-        if (inherited.isEmpty()) {
+        if (inherited.isEmpty() && bundle.cluster().edition().compareTo(Edition.V0_6) >= 0) {
             // the access rules require a password, which a job of pg_cron lacks
             parameters.put("cron.use_background_workers", "on");
         }

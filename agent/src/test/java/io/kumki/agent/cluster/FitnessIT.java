@@ -1,0 +1,96 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Members that run, but couldn't do a leader's job. */
+class FitnessIT {
+
+    private static final Duration LIMIT = Duration.ofSeconds(120);
+
+    private static final String RULE = "host all contractor 192.0.2.0/24 scram-sha-256";
+
+    @Test
+    void anUnfitStandbyIsPassedOverUnlessItIsNamedOrTheOnlyOne() throws Exception {
+        try (TestCluster cluster =
+                TestCluster.prepare(
+                        3, new TestCluster.Settings(20, 1, 5, "synchronous_mode: true", ""))) {
+            TestNode first = cluster.nodes.get(0);
+            TestNode unfit = cluster.nodes.get(1);
+            TestNode fit = cluster.nodes.get(2);
+            for (TestNode node : List.of(first, fit)) {
+                node.edit(file -> file.addLast("postgresql.pg_hba", RULE));
+            }
+            unfit.set("tags.sync_priority", 2);
+            unfit.set("tags.failover_priority", 2);
+            first.start();
+            cluster.awaitLeader(LIMIT);
+            unfit.start();
+            fit.start();
+            cluster.awaitHealthy();
+            InProcessCtl ctl = new InProcessCtl(first);
+
+            Await.until(
+                    "the fit synchronous standby",
+                    LIMIT,
+                    () ->
+                            ctl.prints("doctor").contains("lacks the leader's rule")
+                                    && fit.status("/sync") == 200
+                                    && unfit.status("/sync") == 503,
+                    cluster::describe);
+            assertThat(
+                            ctl.reads(
+                                    "now\nn\n",
+                                    1,
+                                    "switchover it --leader "
+                                            + first.name
+                                            + " --candidate "
+                                            + unfit.name))
+                    .contains("Warning: pg_hba.conf on " + unfit.name);
+            assertThat(ctl.exits(0, "switchover it --force"))
+                    .contains("So the candidate is " + fit.name);
+            assertThat(cluster.awaitLeaderOtherThan(first, LIMIT)).isEqualTo(fit);
+            cluster.awaitHealthy();
+
+            first.stop();
+            Await.until(
+                    "the only standby as the synchronous one",
+                    LIMIT,
+                    () -> unfit.status("/sync") == 200,
+                    cluster::describe);
+            cluster.killAndExpire(fit);
+            assertThat(cluster.awaitLeaderOtherThan(fit, LIMIT)).isEqualTo(unfit);
+        }
+    }
+
+    @Test
+    void doctorQuotesTheErrorOfAStandbyThatKeepsCrashing() throws Exception {
+        try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL)) {
+            TestNode leader = cluster.nodes.getFirst();
+            TestNode standby = cluster.nodes.getLast();
+            standby.set("postgresql.parameters.logging_collector", "'on'");
+            leader.start();
+            cluster.awaitLeader(LIMIT);
+            standby.start();
+            cluster.awaitHealthy();
+            Files.createDirectory(leader.data().resolve("fast-disk"));
+
+            // this path is another directory for each server
+            leader.execute("CREATE TABLESPACE fast LOCATION '/proc/self/cwd/fast-disk'");
+
+            Await.until(
+                    "the finding",
+                    LIMIT,
+                    () ->
+                            new InProcessCtl(leader)
+                                    .prints("doctor")
+                                    .matches("(?s).*keeps crashing[^\\n]*fast-disk.*"),
+                    cluster::describe);
+            assertThat(standby.logText()).contains("the standby keeps crashing");
+        }
+    }
+}

@@ -1,0 +1,155 @@
+package io.kumki.agent.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kumki.dcs.cluster.LineRecord;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * A second server writes a timeline into the cluster's archive: by accident, or as the survivor of
+ * a lost site.
+ */
+class OwnLineIT {
+
+    private static final Duration LIMIT = Duration.ofSeconds(120);
+
+    private final TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL);
+    private final TestNode first = cluster.nodes.getFirst();
+    private final TestNode second = cluster.nodes.getLast();
+
+    @AfterEach
+    void end() {
+        cluster.close();
+    }
+
+    @Test
+    void aRecoveryFollowsTheRecordAndAsksWithoutOne() throws Exception {
+        startAndStopTheStandby();
+        second.pgCtl("start", "-w", "-l", second.dir.resolve("stray.log").toString());
+        second.pgCtl("promote", "-w");
+        TestRepository.archive(second, "INSERT INTO public.orders VALUES (0)");
+        second.pgCtl("stop", "-w");
+        TestRepository.archive(first, "INSERT INTO public.orders VALUES (2)");
+        InProcessCtl ctl = new InProcessCtl(first);
+
+        await(
+                "the warning",
+                () ->
+                        ctl.prints("doctor")
+                                .contains(
+                                        "so a recovery may not follow the cluster's own: timeline 2 left timeline 1"));
+        assertThat(ctl.exits(1, "backup check")).contains("a timeline that isn't this cluster's");
+        TestNode asking = recovery("asking", "mode: recovery");
+        asking.start();
+        await("the refusal", () -> !asking.agentLives());
+        assertThat(asking.logText())
+                .contains(
+                        "competing timelines",
+                        "timeline 1 has WAL until",
+                        "timeline 2 left timeline 1",
+                        "--timeline");
+
+        ctl.exits(0, "backup run");
+        TestRepository.archive(first, "INSERT INTO public.orders VALUES (3)");
+        await("the note", () -> ctl.prints("doctor").contains("which a recovery ignores"));
+        ctl.exits(0, "backup verify");
+        first.stop();
+        TestNode recovered = recovery("recovered", "mode: recovery");
+        assertThat(rowsAfterStart(recovered)).isEqualTo("1,2,3");
+    }
+
+    @Test
+    void anOlderRepositoryNeedsTheOperatorsChoiceOnlyOnce() throws Exception {
+        startAndStopTheStandby();
+        second.pgCtl("start", "-w", "-l", second.dir.resolve("stray.log").toString());
+        second.pgCtl("promote", "-w");
+        TestRepository.archive(second, "INSERT INTO public.orders VALUES (0)");
+        second.pgCtl("stop", "-w");
+        TestRepository.archive(first, "INSERT INTO public.orders VALUES (2)");
+        first.stop();
+        Files.delete(record());
+
+        TestNode asking = recovery("asking", "mode: recovery");
+        asking.start();
+        await("the refusal", () -> !asking.agentLives());
+        assertThat(asking.logText()).contains("competing timelines");
+        TestNode chosen = recovery("chosen", "mode: recovery, timeline: 1");
+        assertThat(rowsAfterStart(chosen)).isEqualTo("1,2");
+        TestRepository.awaitBackups(chosen, 2);
+        TestRepository.archive(chosen, "INSERT INTO public.orders VALUES (3)");
+        chosen.stop();
+
+        assertThat(rowsAfterStart(recovery("again", "mode: recovery, timeline: 1")))
+                .isEqualTo("1,2,3");
+    }
+
+    /** Another namespace stands for the survivor's own etcd. */
+    @Test
+    void anOldLeaderThatFindsTheSurvivorsMarkDoesNotLead() throws Exception {
+        startAndStopTheStandby();
+        first.stop();
+        Path request = Files.createFile(second.data().resolve(LineRecord.SURVIVOR_REQUEST));
+        second.set("namespace", "/survivor");
+        second.start();
+        await("the survivor's standby", () -> second.status("/health") == 200);
+        new InProcessCtl(second).prints("failover it --force --candidate " + second.name);
+        await("the mark", () -> Files.notExists(request));
+        assertThat(record()).content().contains("timeline=2", "survivor=2");
+        int starts = first.logText().split("ready to accept connections", -1).length;
+
+        first.start();
+
+        await(
+                "the old leader's refusal",
+                () -> first.logText().contains("rule=election.foreign-timeline"));
+        assertThat(first.logText().split("ready to accept connections", -1)).hasSize(starts);
+        assertThat(new InProcessCtl(first).prints("doctor"))
+                .contains("kumkictl survive has continued the cluster");
+        assertThat(second.leads()).isTrue();
+    }
+
+    private void startAndStopTheStandby() throws Exception {
+        for (TestNode node : cluster.nodes) {
+            node.writeConfig(TestRepository.withBackups(cluster.yaml(node), node));
+        }
+        first.start();
+        cluster.awaitLeader(LIMIT);
+        second.start();
+        TestRepository.awaitBackups(first, 1);
+        first.execute("CREATE TABLE public.orders AS SELECT 1 AS n");
+        cluster.awaitHealthy();
+        second.awaitReplayOf(first);
+        second.stop();
+    }
+
+    private TestNode recovery(String name, String keys) throws IOException {
+        TestNode node = cluster.addNode(name);
+        node.writeConfig(TestRepository.withBackups(cluster.yaml(node), node));
+        node.set("scope", name);
+        node.set("backup.stanza", "it");
+        node.edit(file -> file.setAll("bootstrap", "{from_backup: {" + keys + "}}"));
+        return node;
+    }
+
+    private String rowsAfterStart(TestNode node) throws Exception {
+        node.start();
+        await("the recovery", node::leads);
+        return node.query("SELECT string_agg(n::text, ',' ORDER BY n) FROM public.orders");
+    }
+
+    private Path record() throws IOException {
+        try (Stream<Path> files = Files.walk(cluster.home().resolve("repo/archive/it"), 2)) {
+            return files.filter(file -> file.endsWith(LineRecord.FILE)).findFirst().orElseThrow();
+        }
+    }
+
+    private void await(String what, Await.Condition condition) {
+        Await.until(what, LIMIT, condition, cluster::describe);
+    }
+}
