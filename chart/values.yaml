@@ -194,7 +194,7 @@ fromBackup:
   time: ""
   # For Citus, instead of a time.
   restorePoint: ""
-  # The timeline that leads there. 0 is the newest.
+  # The timeline to follow. 0 is the cluster's own.
   timeline: 0
   # Ends the replay at a gap in the WAL, and loses all later commits.
   acceptGap: false

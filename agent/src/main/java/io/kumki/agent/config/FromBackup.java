@@ -9,7 +9,7 @@ import java.util.OptionalLong;
  * replayed.
  *
  * @param source the stanza to read
- * @param timeline empty for the newest one
+ * @param timeline empty for the cluster's own
  */
 public record FromBackup(
         Mode mode,

@@ -73,15 +73,21 @@ class DumpIT {
                         .group();
 
         ctl.exits(0, "dump load --force", file, "second");
-        lived.assertCopy("second", leader, List.of("slot lived_feed", "prepared payment"));
+        lived.assertCopy(
+                "second",
+                leader,
+                List.of("slot lived_feed", "prepared payment", LivedIn.SUBSCRIPTION));
 
         assertThat(ctl.exits(1, "dump load --force", file, LivedIn.DATABASE))
                 .contains("prepared transaction");
         lived.commitPrepared(leader);
         assertThat(ctl.exits(0, "dump load --force", file, LivedIn.DATABASE))
-                .contains(LivedIn.SLOT_WARNING);
+                .contains(LivedIn.SLOT_WARNING, "the subscription lived_prices");
         // the dump is older than the payment
-        lived.assertAfter("a load", leader, List.of("slot lived_feed", "rows of payments"));
+        lived.assertAfter(
+                "a load",
+                leader,
+                List.of("slot lived_feed", "rows of payments", LivedIn.SUBSCRIPTION));
     }
 
     private void errorsThatLoseNoRowsCanBeSkipped() throws Exception {

@@ -52,8 +52,16 @@ class FallbackIT {
                     .isEqualTo("9MB 500");
             assertThat(node.query(CONTRACTORS)).isEqualTo("0");
             assertThat(node.query(CONTRACTORS.replace("contractor", "newcomer"))).isEqualTo("1");
-            assertThat(node.json("/patroni").path("parameter_problems").toString())
-                    .contains("doesn't start with shared_preload_libraries=misspelt:");
+            Await.until(
+                    "the only undone change",
+                    LIMIT,
+                    () ->
+                            node.json("/patroni")
+                                    .path("parameter_problems")
+                                    .toString()
+                                    .contains(
+                                            "doesn't start with shared_preload_libraries=misspelt:"),
+                    node::logTail);
         }
     }
 }

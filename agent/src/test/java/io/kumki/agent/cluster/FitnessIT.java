@@ -25,8 +25,7 @@ class FitnessIT {
             for (TestNode node : List.of(first, fit)) {
                 node.edit(file -> file.addLast("postgresql.pg_hba", RULE));
             }
-            unfit.set("tags.sync_priority", 2);
-            unfit.set("tags.failover_priority", 2);
+            unfit.set("tags", "{sync_priority: 2, failover_priority: 2}");
             first.start();
             cluster.awaitLeader(LIMIT);
             unfit.start();

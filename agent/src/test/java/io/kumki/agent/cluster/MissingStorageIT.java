@@ -34,6 +34,7 @@ class MissingStorageIT {
 
         leader.start();
 
+        await("the leader", leader::leads);
         await(
                 "the finding",
                 () ->

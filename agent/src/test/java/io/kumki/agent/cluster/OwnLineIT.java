@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.LineRecord;
+import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,13 +30,9 @@ class OwnLineIT {
     }
 
     @Test
-    void aRecoveryFollowsTheRecordAndAsksWithoutOne() throws Exception {
+    void doctorWarnsUntilTheRecordLetsARecoveryIgnoreTheOtherTimeline() throws Exception {
         startAndStopTheStandby();
-        second.pgCtl("start", "-w", "-l", second.dir.resolve("stray.log").toString());
-        second.pgCtl("promote", "-w");
-        TestRepository.archive(second, "INSERT INTO public.orders VALUES (0)");
-        second.pgCtl("stop", "-w");
-        TestRepository.archive(first, "INSERT INTO public.orders VALUES (2)");
+        forkTheArchive();
         InProcessCtl ctl = new InProcessCtl(first);
 
         await(
@@ -45,15 +42,6 @@ class OwnLineIT {
                                 .contains(
                                         "so a recovery may not follow the cluster's own: timeline 2 left timeline 1"));
         assertThat(ctl.exits(1, "backup check")).contains("a timeline that isn't this cluster's");
-        TestNode asking = recovery("asking", "mode: recovery");
-        asking.start();
-        await("the refusal", () -> !asking.agentLives());
-        assertThat(asking.logText())
-                .contains(
-                        "competing timelines",
-                        "timeline 1 has WAL until",
-                        "timeline 2 left timeline 1",
-                        "--timeline");
 
         ctl.exits(0, "backup run");
         TestRepository.archive(first, "INSERT INTO public.orders VALUES (3)");
@@ -67,18 +55,19 @@ class OwnLineIT {
     @Test
     void anOlderRepositoryNeedsTheOperatorsChoiceOnlyOnce() throws Exception {
         startAndStopTheStandby();
-        second.pgCtl("start", "-w", "-l", second.dir.resolve("stray.log").toString());
-        second.pgCtl("promote", "-w");
-        TestRepository.archive(second, "INSERT INTO public.orders VALUES (0)");
-        second.pgCtl("stop", "-w");
-        TestRepository.archive(first, "INSERT INTO public.orders VALUES (2)");
+        forkTheArchive();
         first.stop();
         Files.delete(record());
 
         TestNode asking = recovery("asking", "mode: recovery");
         asking.start();
         await("the refusal", () -> !asking.agentLives());
-        assertThat(asking.logText()).contains("competing timelines");
+        assertThat(asking.logText())
+                .contains(
+                        "competing timelines",
+                        "timeline 1 has WAL until",
+                        "timeline 2 left timeline 1",
+                        "--timeline");
         TestNode chosen = recovery("chosen", "mode: recovery, timeline: 1");
         assertThat(rowsAfterStart(chosen)).isEqualTo("1,2");
         TestRepository.awaitBackups(chosen, 2);
@@ -89,18 +78,28 @@ class OwnLineIT {
                 .isEqualTo("1,2,3");
     }
 
-    /** Another namespace stands for the survivor's own etcd. */
     @Test
     void anOldLeaderThatFindsTheSurvivorsMarkDoesNotLead() throws Exception {
         startAndStopTheStandby();
         first.stop();
+        try (EtcdProcess ownEtcd = EtcdProcess.single()) {
+            surviveWith(ownEtcd);
+            theOldLeaderReturns();
+            second.stop();
+        }
+    }
+
+    private void surviveWith(EtcdProcess etcd) throws Exception {
         Path request = Files.createFile(second.data().resolve(LineRecord.SURVIVOR_REQUEST));
-        second.set("namespace", "/survivor");
+        second.set("etcd3.hosts", etcd.endpoint(0).getAuthority());
         second.start();
         await("the survivor's standby", () -> second.status("/health") == 200);
         new InProcessCtl(second).prints("failover it --force --candidate " + second.name);
         await("the mark", () -> Files.notExists(request));
         assertThat(record()).content().contains("timeline=2", "survivor=2");
+    }
+
+    private void theOldLeaderReturns() {
         int starts = first.logText().split("ready to accept connections", -1).length;
 
         first.start();
@@ -126,6 +125,15 @@ class OwnLineIT {
         cluster.awaitHealthy();
         second.awaitReplayOf(first);
         second.stop();
+    }
+
+    /** The stopped standby is promoted by hand, and the cluster continues afterwards. */
+    private void forkTheArchive() throws Exception {
+        second.pgCtl("start", "-w", "-l", second.dir.resolve("stray.log").toString());
+        second.pgCtl("promote", "-w");
+        TestRepository.archive(second, "INSERT INTO public.orders VALUES (0)");
+        second.pgCtl("stop", "-w");
+        TestRepository.archive(first, "INSERT INTO public.orders VALUES (2)");
     }
 
     private TestNode recovery(String name, String keys) throws IOException {

@@ -26,8 +26,8 @@ public enum BootstrapKey implements Key {
                     .means("with Citus, the restore point of all groups")),
     FROM_BACKUP_TIMELINE(
             key("bootstrap.from_backup.timeline", Form.yamlInteger(1, 999_999_999))
-                    .means("the timeline that leads to that time or point")
-                    .derivedDefault("the newest")),
+                    .means("the timeline to follow")
+                    .derivedDefault("the cluster's own")),
     FROM_BACKUP_ACCEPT_GAP(
             key("bootstrap.from_backup.accept_gap", Form.BOOLEAN)
                     .means("ends the replay at a gap in the WAL, and loses all later commits")

@@ -49,13 +49,7 @@ public record LossWarnings(Session session) {
                 .filter(loss -> loss.code().equals(Optional.of(UnloggedTables.CODE)))
                 .forEach(this::print);
         losses.logicalSlots().keySet().forEach(this::printSlot);
-        losses.subscriptions()
-                .forEach(name ->
-                        session.console()
-                                .printError(
-                                        "Warning: the publisher won't repeat the changes that the subscription "
-                                                + name
-                                                + " loses by this. Its tables will need a new copy."));
+        losses.subscriptions().forEach(this::printSubscription);
     }
 
     /**
@@ -112,9 +106,13 @@ public record LossWarnings(Session session) {
      * @param listed the permanent slots in that database, which an older leader doesn't report
      */
     public void ofReplacedDatabase(ClusterView view, String database, List<String> listed) {
+        LossFacts losses = ask(view);
+        losses.subscriptions().stream()
+                .filter(name -> name.endsWith(" in the database " + database))
+                .forEach(this::printSubscription);
         Stream.concat(
                         listed.stream(),
-                        ask(view).logicalSlots().entrySet().stream()
+                        losses.logicalSlots().entrySet().stream()
                                 .filter(slot -> slot.getValue().equals(database))
                                 .map(Map.Entry::getKey))
                 .distinct()
@@ -123,6 +121,14 @@ public record LossWarnings(Session session) {
 
     private void print(Finding loss) {
         session.console().printError("Warning: " + loss.problem() + ". " + loss.remedy());
+    }
+
+    private void printSubscription(String name) {
+        session.console()
+                .printError(
+                        "Warning: the subscription "
+                                + name
+                                + " loses changes that its publisher won't repeat. Its tables will need a new copy.");
     }
 
     private void printSlot(String name) {

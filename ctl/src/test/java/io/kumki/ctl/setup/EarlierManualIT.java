@@ -66,6 +66,9 @@ class EarlierManualIT {
                     "\\+pgbackrest.conf (.global:archive-push.|compress-type=zst)",
                     "the archive keeps up with a bulk load, and every release reads it");
 
+    private static final Difference VOLUME =
+            new Difference("\\+file .*/volume.conf", "the agent waits for the volume of its data");
+
     private static final Map<String, List<Difference>> INTENDED =
             Map.of(
                     SIX,
@@ -74,6 +77,7 @@ class EarlierManualIT {
                             BACKUP_SERVERS,
                             CHECKS,
                             COMPRESSION,
+                            VOLUME,
                             new Difference(
                                     "\\+connections.env HAPROXY_JDBC_URL=.*", "a new variable"),
                             new Difference(
@@ -92,6 +96,7 @@ class EarlierManualIT {
                             BACKUP_SERVERS,
                             CHECKS,
                             COMPRESSION,
+                            VOLUME,
                             new Difference(
                                     "\\+connections.env (HAPROXY_\\w+_URL|BATCH_URL|\\w+_WITH_TIMEOUT)=.*",
                                     "new variables"),

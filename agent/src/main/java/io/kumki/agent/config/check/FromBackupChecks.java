@@ -91,11 +91,6 @@ final class FromBackupChecks {
         if (time && point) {
             refuse(BootstrapKey.FROM_BACKUP_TIME, "restore_point is set too; remove one of them");
         }
-        if (!time && !point && BootstrapKey.FROM_BACKUP_TIMELINE.isSet(section)) {
-            refuse(
-                    BootstrapKey.FROM_BACKUP_TIMELINE,
-                    "needs a time or a restore_point; add one, or remove this key");
-        }
     }
 
     /** Elsewhere this is a warning. Here, an ignored key would restore the wrong data. */

@@ -23,7 +23,7 @@ final class Workers {
 
     private static final String SUBSCRIPTIONS =
             """
-            SELECT format('%I in the database %I', subname, datname), subenabled FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
+            SELECT format('%I in the database %s', subname, datname), subenabled FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
             UNION ALL SELECT roname || ' of pglogical', true FROM pg_replication_origin WHERE starts_with(roname, 'pgl_')
             """;
 

@@ -107,8 +107,7 @@ enum Variable {
             "`recovery` or `clone`: create the cluster [from a repository](../tasks/recover.md)"),
     FROM_BACKUP_TIME(Family.MODES, "where the replay ends. Default: the end of the archive"),
     FROM_BACKUP_RESTORE_POINT(Family.MODES, "with Citus, the restore point of all groups"),
-    FROM_BACKUP_TIMELINE(
-            Family.MODES, "the timeline that leads to that time or point. Default: the newest"),
+    FROM_BACKUP_TIMELINE(Family.MODES, "the timeline to follow. Default: the cluster's own"),
     FROM_BACKUP_ACCEPT_GAP(
             Family.MODES, "`true`: end the replay at a gap in the WAL, and lose all later commits"),
     FROM_BACKUP_STANZA(Family.MODES, "the stanza of a clone's source"),
