@@ -44,6 +44,7 @@ public final class DeployScript {
                         "machines",
                         machines.stream().map(Machine::name).collect(Collectors.joining(" ")))
                 .with("adopted", cluster.revision().number() == 1 ? adopted : "")
+                .with("backups", cluster.options().backups().orElse(""))
                 .with(
                         "table",
                         machines.stream()

@@ -88,10 +88,12 @@ public record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer se
         }
         changes.add("give all members its access rules, followed by the cluster's");
         Inheriting.newcomers(server, bundle.cluster())
-                .forEach((network, roles) ->
+                .forEach((roles, networks) ->
                         changes.add(
                                 "admit these roles with their passwords from %s, to databases for which they have no rule today: %s. To keep a role out, first add the rule \"host all ROLE all reject\" after its own"
-                                        .formatted(network, String.join(", ", roles))));
+                                        .formatted(
+                                                String.join(", ", networks),
+                                                String.join(", ", roles))));
         if (!kept.parameters().isEmpty()) {
             changes.add(
                     "give all members its settings: "

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -99,13 +100,12 @@ final class Inheriting {
     }
 
     /**
-     * For each network of the cluster's rules, the roles that these may admit and the server's own
-     * rules don't.
+     * The roles that the cluster's rules may admit and the server's own don't, with their networks.
      */
-    static Map<String, List<String>> newcomers(ExistingServer server, Description cluster) {
+    static Map<List<String>, Set<String>> newcomers(ExistingServer server, Description cluster) {
         List<HbaLine> kept = withoutFinalRefusal(HbaLine.parse(server.text("accessFile")));
         List<String> members = ClusterAccessRules.ownNetworks(cluster);
-        Map<String, List<String>> newcomers = new LinkedHashMap<>();
+        Map<List<String>, Set<String>> newcomers = new LinkedHashMap<>();
         for (String network :
                 Stream.concat(members.stream(), cluster.clients().networks().stream()).toList()) {
             List<String> roles =
@@ -117,7 +117,7 @@ final class Inheriting {
                                     kept.stream().noneMatch(line -> decides(line, role, network)))
                             .toList();
             if (!roles.isEmpty()) {
-                newcomers.putIfAbsent(network, roles);
+                newcomers.computeIfAbsent(roles, _ -> new TreeSet<>()).add(network);
             }
         }
         return newcomers;
