@@ -75,7 +75,7 @@ public final class Backups implements BackupControl {
         this.requests = new BackupRequests(settings, clock);
     }
 
-    /** As of the last turn; empty while backups are off. Any thread may call it. */
+    /** As of the last turn or attempt; empty while backups are off. Any thread may call it. */
     public Optional<BackupStatus> status() {
         return published.map(status -> status.with(verifications.status()));
     }
@@ -163,6 +163,7 @@ public final class Backups implements BackupControl {
                         timetable.hurry();
                     }
                     serveRequest(order, outcome);
+                    published = published.map(_ -> currentStatus());
                 });
     }
 
