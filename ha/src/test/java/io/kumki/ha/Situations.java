@@ -6,6 +6,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.LineRecord;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -847,7 +848,7 @@ public final class Situations {
 
     /** The archive shows that a survivor has begun this timeline. */
     public Situations survivor(int timeline) {
-        health = health.withSurvivorTimeline(timeline);
+        health = health.withSurvivor(Optional.of(new LineRecord.Survivor("n9", timeline)));
         return this;
     }
 

@@ -194,7 +194,7 @@ final class ServerOperations {
                 seen.health()
                         .withStall(stalls.current().filter(_ -> seen.running()))
                         .withDamagedWal(replay.after(seen))
-                        .withSurvivorTimeline(survivor.timeline(seen))
+                        .withSurvivor(survivor.known(seen))
                         .withUnfit(hooks.unfit()));
     }
 

@@ -89,6 +89,32 @@ class OwnLineIT {
         }
     }
 
+    /** Without the archive, its promotion takes the survivor's number. */
+    @Test
+    void anOldLeaderStopsWhenItsShareReturns() throws Exception {
+        startAndStopTheStandby();
+        first.killAll();
+        try (EtcdProcess ownEtcd = EtcdProcess.single()) {
+            surviveWith(ownEtcd);
+            Path config = first.dir.resolve("pgbackrest.conf");
+            String mounted = Files.readString(config);
+            Files.writeString(config, mounted.replace("/repo\n", "/unmounted\n"));
+            cluster.expireLeaseOf(first);
+            first.start();
+            await(
+                    "the second primary",
+                    () -> first.leads() && first.json("/patroni").path("timeline").asInt() == 2);
+            first.stop();
+            Files.writeString(config, mounted);
+
+            first.start(); // a new agent reads the archive at once
+
+            await("its refusal", () -> first.logText().contains("rule=election.foreign-timeline"));
+            assertThat(first.leads()).isFalse();
+            second.stop();
+        }
+    }
+
     private void surviveWith(EtcdProcess etcd) throws Exception {
         Path request = Files.createFile(second.data().resolve(LineRecord.SURVIVOR_REQUEST));
         second.set("etcd3.hosts", etcd.endpoint(0).getAuthority());

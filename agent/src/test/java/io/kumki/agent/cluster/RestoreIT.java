@@ -66,7 +66,7 @@ class RestoreIT {
             TestRepository.awaitBackups(node, 1);
             node.execute("SELECT pg_sleep(1); CREATE TABLE public.orders AS SELECT 1 AS n");
             String target = RestoreCluster.now();
-            node.execute("DROP TABLE public.orders");
+            node.execute("INSERT INTO public.orders VALUES (2)");
             Path location =
                     Path.of(
                             node.query(
@@ -74,21 +74,30 @@ class RestoreIT {
             assertThat(shop.restore(1, "--to-time", target))
                     .contains("\"With tablespaces\" in docs/tasks/restore.md");
 
-            shop.ctl.exits(0, "backup check");
-            node.stop();
-            Files.move(node.data(), node.dir.resolve("old-data"));
-            Files.move(location, node.dir.resolve("old-tablespace"));
-            Files.createDirectory(location);
-            shop.ctl.reads("it\nYes I am aware\n", 0, "remove it");
-            node.writeConfig(
-                    RecoveryManual.applied(
-                            "Recover the cluster",
-                            Files.readString(node.config()),
-                            "time: " + target));
-            node.start();
-
+            recoverByHand(shop, location, "time: " + target);
             shop.awaitRows("1");
             lived.assertAfter("the recovery", node, LivedIn.AFTER_A_RESTORE);
+
+            TestRepository.awaitBackups(node, 2);
+            recoverByHand(shop, location, "timeline: 1");
+            shop.awaitRows("1,2");
         }
+    }
+
+    private static void recoverByHand(RestoreCluster shop, Path tablespace, String target)
+            throws Exception {
+        TestNode node = shop.leader;
+        shop.ctl.exits(0, "backup check");
+        node.stop();
+        Path kept = Files.createTempDirectory(node.dir, "kept");
+        Files.move(node.data(), kept.resolve("data"));
+        Files.move(tablespace, kept.resolve("tablespace"));
+        Files.createDirectory(tablespace);
+        shop.ctl.reads("it\nYes I am aware\n", 0, "remove it");
+        String plain =
+                TestRepository.withBackups(
+                        LivedIn.withTablespace(shop.cluster.yaml(node), node), node);
+        node.writeConfig(RecoveryManual.applied("Recover the cluster", plain, target));
+        node.start();
     }
 }

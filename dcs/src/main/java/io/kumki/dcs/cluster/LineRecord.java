@@ -10,10 +10,24 @@ import java.util.Optional;
  * @param timeline the leader's. Its history file has the rest of the line
  * @param ignored the archive's highest timeline at that time, if no leader of the cluster began it;
  *     otherwise 0
- * @param survivor the timeline that the last {@code kumkictl survive} began; 0 without one. Members
- *     on an earlier timeline mustn't lead
+ * @param rival the timeline of another leader that claims to be the cluster's; otherwise 0
+ * @param survivor of the last {@code kumkictl survive}
  */
-public record LineRecord(String cluster, int timeline, int ignored, int survivor) {
+public record LineRecord(
+        String cluster, int timeline, int ignored, int rival, Optional<Survivor> survivor) {
+
+    /** The member that has continued the cluster alone, and the timeline that it began. */
+    public record Survivor(String member, int timeline) {
+
+        /** Why a member that has missed this timeline mustn't lead. */
+        public String described() {
+            return "the backups' repository shows that kumkictl survive has continued the cluster on "
+                    + member
+                    + ", with timeline "
+                    + timeline
+                    + ", so this member mustn't lead";
+        }
+    }
 
     /** Its name in the archive. */
     public static final String FILE = "kumki.line";
@@ -29,20 +43,36 @@ public record LineRecord(String cluster, int timeline, int ignored, int survivor
                 + timeline
                 + "\nignored="
                 + ignored
-                + "\nsurvivor="
-                + survivor
-                + "\n";
+                + "\nrival="
+                + rival
+                + "\n"
+                + survivor.map(one ->
+                                "survivor="
+                                        + one.timeline()
+                                        + "\nsurvivor_name="
+                                        + one.member()
+                                        + "\n")
+                        .orElse("");
     }
 
     /** Empty unless the text names a timeline. Unknown lines are left out. */
     public static Optional<LineRecord> parse(String text) {
+        Optional<Survivor> survivor =
+                Optional.of(new Survivor(value(text, "survivor_name"), number(text, "survivor")))
+                        .filter(one -> one.timeline() > 0 && !one.member().isEmpty());
         return Optional.of(
                         new LineRecord(
                                 value(text, "cluster"),
                                 number(text, "timeline"),
                                 number(text, "ignored"),
-                                number(text, "survivor")))
+                                number(text, "rival"),
+                                survivor))
                 .filter(found -> found.timeline() > 0);
+    }
+
+    /** The same record, after the leader of that timeline has disputed it. */
+    public LineRecord disputedBy(int other) {
+        return new LineRecord(cluster, timeline, ignored, other, survivor);
     }
 
     /** Whether the leader has seen this timeline in the archive, and didn't take it for its own. */

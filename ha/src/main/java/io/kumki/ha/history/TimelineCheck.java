@@ -2,9 +2,12 @@ package io.kumki.ha.history;
 
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.LineRecord;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
+import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.keys.OtherMembers;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.ClusterState;
@@ -252,19 +255,26 @@ public final class TimelineCheck {
      * Once it reaches the survivor's etcd, it learns that timeline.
      */
     public static Optional<String> ended(Situation s) {
-        int survivor = s.server().health().survivorTimeline();
         int known = s.memory().history().timelines().newest();
         int own = known == 0 || s.server().primary() ? Math.max(known, own(s)) : known;
-        return survivor > own && !s.followsRemote()
-                ? Optional.of(describeEnd(survivor))
-                : Optional.empty();
+        return s.server()
+                .health()
+                .survivor()
+                .filter(survivor -> !s.followsRemote())
+                .filter(survivor ->
+                        survivor.timeline() > own
+                                || survivor.timeline() == own
+                                        && isNamesake(s.cluster().history(), survivor))
+                .map(LineRecord.Survivor::described);
     }
 
-    /** The words for {@link #ended}. */
-    public static String describeEnd(int survivor) {
-        return "the backups' repository shows that kumkictl survive has continued the cluster on another machine, with timeline "
-                + survivor
-                + ", so this member mustn't lead";
+    /**
+     * Whether another member has begun the survivor's number here, because it couldn't read the
+     * archive at that time.
+     */
+    private static boolean isNamesake(TimelineHistory history, LineRecord.Survivor survivor) {
+        return history.clusterTimeline() == survivor.timeline()
+                && Histories.endsWithAnother(history, new MemberName(survivor.member()));
     }
 
     /**

@@ -1,5 +1,6 @@
 package io.kumki.ha.model;
 
+import io.kumki.dcs.cluster.LineRecord;
 import io.kumki.dcs.cluster.Volumes;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
@@ -15,8 +16,7 @@ import java.util.Optional;
  * @param damagedWal what the last attempt at a promotion has found
  * @param redoBytes the WAL that a primary's crash recovery would replay
  * @param archiveBacklog how long the oldest segment has waited for the archiver
- * @param survivorTimeline the timeline that {@code kumkictl survive} began, as the archive shows; 0
- *     without one
+ * @param survivor of the last {@code kumkictl survive}, as the archive shows
  * @param standbyCrashes describes a standby that keeps crashing
  * @param unfit why this standby couldn't do all of a leader's job
  */
@@ -28,7 +28,7 @@ public record Health(
         Optional<DamagedWal> damagedWal,
         long redoBytes,
         Duration archiveBacklog,
-        int survivorTimeline,
+        Optional<LineRecord.Survivor> survivor,
         Optional<String> standbyCrashes,
         Optional<String> unfit)
         implements HealthBuilder.With {
@@ -42,7 +42,7 @@ public record Health(
                 Optional.empty(),
                 0,
                 Duration.ZERO,
-                0,
+                Optional.empty(),
                 Optional.empty(),
                 Optional.empty());
     }

@@ -171,6 +171,11 @@ public record EffectiveConfig(
             // the agent completes interrupted transactions instead (ADR 27)
             forced.put("citus.recover_2pc_interval", "-1");
         }
+        if (local.copyOf().isPresent()) {
+            // a subscription would take the source's slot, and a job may connect to the source
+            forced.put("max_logical_replication_workers", "0");
+            forced.put("cron.launch_active_jobs", "off");
+        }
         return forced;
     }
 

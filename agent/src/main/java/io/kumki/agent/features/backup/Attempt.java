@@ -1,6 +1,7 @@
 package io.kumki.agent.features.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.agent.features.backup.LineKeeper.Claim;
 import io.kumki.restapi.BackupControl.BackupType;
 import io.kumki.restapi.BackupControl.Repository;
 import io.kumki.restapi.BackupControl.Stored;
@@ -101,18 +102,20 @@ final class Attempt {
             }
             JsonNode stanza = tool.infoUpTo(duty.timeline());
             Optional<BackupType> due = Schedule.due(duty.settings(), read(stanza), clock.instant());
-            if (newest.isPresent()) {
-                record(LineKeeper.Proof.DUTY);
+            if (newest.isPresent() && duty.leads()) {
+                record(Claim.AS_LEADER);
             }
             boolean judges =
                     order instanceof Order.TakeWhatIsDue || order instanceof Order.OnlyWatch;
             if (due.isEmpty() && judges && duty.leads() && needsNewStart(stanza, completion)) {
-                return take(BackupType.DIFF, stanza);
+                return take(BackupType.DIFF, stanza, Claim.AS_LEADER);
             }
             return switch (order) {
-                case Order.Take(BackupType type, _) -> take(type, stanza);
+                case Order.Take(BackupType type, _) -> take(type, stanza, Claim.BY_OPERATOR);
                 case Order.TakeWhatIsDue() ->
-                        due.isPresent() ? take(due.get(), stanza) : new Outcome.NothingDue();
+                        due.isPresent()
+                                ? take(due.get(), stanza, Claim.AS_LEADER)
+                                : new Outcome.NothingDue();
                 case Order.OnlyRead() -> new Outcome.NothingDue();
                 case Order.OnlyWatch() ->
                         due.isPresent() ? new Outcome.Elsewhere() : new Outcome.NothingDue();
@@ -124,11 +127,9 @@ final class Attempt {
         }
     }
 
-    private void record(LineKeeper.Proof proof) throws IOException {
-        if (duty.leads() || proof == LineKeeper.Proof.BACKUP) {
-            LineKeeper.record(tool, duty.timeline(), proof);
-            memory.remember(tool);
-        }
+    private void record(Claim claim) throws IOException {
+        LineKeeper.record(tool, duty.timeline(), claim);
+        memory.remember(tool);
     }
 
     private boolean createStanza() throws IOException {
@@ -205,7 +206,7 @@ final class Attempt {
         return problem.isPresent() ? BackupType.FULL : wanted;
     }
 
-    private Outcome take(BackupType wanted, JsonNode stanza) throws IOException {
+    private Outcome take(BackupType wanted, JsonNode stanza, Claim claim) throws IOException {
         runningSince = Optional.of(clock.instant());
         BackupType type = whole(wanted, stanza);
         LOG.atInfo().addKeyValue("type", type).log("a backup begins");
@@ -223,7 +224,7 @@ final class Attempt {
                 Schedule.newest(read())
                         .orElseThrow(() ->
                                 new IOException("pgbackrest info doesn't list the new backup"));
-        record(LineKeeper.Proof.BACKUP);
+        record(claim);
         if (Branches.laterFullBackup(stanza, duty.timeline()).isPresent()) {
             LOG.warn(
                     "no backup expires, because the repository has a full backup of a foreign timeline; kumkictl doctor has the remedy");

@@ -182,6 +182,7 @@ public final class Branches {
     private Optional<Integer> settled() throws IOException {
         Optional<LineRecord> line =
                 recorded()
+                        .filter(known -> known.rival() == 0)
                         .filter(known ->
                                 highest() <= known.timeline() || known.dismisses(highest()));
         if (line.isPresent()) {
@@ -200,8 +201,11 @@ public final class Branches {
         Optional<LineRecord> known = recorded();
         List<Integer> rivals = new ArrayList<>();
         for (int other : timelines().headSet(highest(), false)) {
-            boolean bypassed =
-                    known.filter(last -> last.timeline() == other && !line.contains(other))
+            boolean claims =
+                    known.filter(last ->
+                                    last.rival() == other
+                                            || last.timeline() == other
+                                                    && (last.rival() > 0 || !line.contains(other)))
                             .isPresent();
             boolean dismissed =
                     known.filter(last ->
@@ -209,7 +213,7 @@ public final class Branches {
                                             || other < last.timeline()
                                                     && line.contains(last.timeline()))
                             .isPresent();
-            if (bypassed || !dismissed && outlives(other, line)) {
+            if (claims || !dismissed && outlives(other, line)) {
                 rivals.add(other);
             }
         }

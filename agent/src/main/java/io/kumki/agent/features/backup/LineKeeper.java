@@ -2,7 +2,9 @@ package io.kumki.agent.features.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.postgres.files.DataRemoval;
+import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.dcs.cluster.LineRecord;
+import io.kumki.dcs.cluster.LineRecord.Survivor;
 import io.kumki.health.SelfTest;
 import io.kumki.health.SelfTest.Foreign;
 import java.io.IOException;
@@ -13,20 +15,19 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /** Keeps the cluster's {@link LineRecord} in the repository. Calls block. */
 public final class LineKeeper {
 
     private static final Logger LOG = LoggerFactory.getLogger(LineKeeper.class);
 
-    /** What shows that this member still leads. */
-    enum Proof {
-        /**
-         * The last turn, which may be long ago. That can't replace the record of a later timeline.
-         */
-        DUTY,
-        /** A backup has just ended. */
-        BACKUP
+    /** Why this member's timeline should count as the cluster's. */
+    enum Claim {
+        /** It leads. If another leader claims the same, that is only recorded. */
+        AS_LEADER,
+        /** An operator has requested a backup of it, which settles the matter. */
+        BY_OPERATOR
     }
 
     private LineKeeper() {}
@@ -35,43 +36,68 @@ public final class LineKeeper {
      * Needs a backup of the present database. A failure only counts while {@code kumkictl survive}
      * waits for the record.
      */
-    static void record(PgBackRest tool, int timeline, Proof proof) throws IOException {
+    static void record(PgBackRest tool, int timeline, Claim claim) throws IOException {
         Path request = tool.postgres().files().dataDir().resolve(LineRecord.SURVIVOR_REQUEST);
         boolean survives = Files.exists(request);
         try {
             Branches branches = Branches.of(tool, tool.info());
             Optional<LineRecord> old = branches.recorded();
-            int survivor = old.map(LineRecord::survivor).orElse(0);
-            if (survivor > timeline
-                    || proof == Proof.DUTY
-                            && !survives
-                            && old.filter(line -> line.timeline() > timeline).isPresent()) {
-                return;
-            }
-            LineRecord now =
+            LineRecord own =
                     new LineRecord(
                             tool.postgres().clusterName(),
                             timeline,
                             branches.highest() > timeline ? branches.highest() : 0,
-                            survives ? timeline : survivor);
-            if (!old.equals(Optional.of(now))) {
-                push(tool, now);
+                            0,
+                            survives
+                                    ? Optional.of(
+                                            new Survivor(tool.postgres().memberName(), timeline))
+                                    : old.flatMap(LineRecord::survivor));
+            LineRecord next =
+                    old.isEmpty() || survives
+                            ? own
+                            : next(old.get(), own, claim, beganByRecovery(tool, timeline));
+            if (!old.equals(Optional.of(next))) {
+                push(tool, next);
             }
             if (survives) {
                 Files.delete(request);
             }
         } catch (IOException e) {
-            if (survives || tool.cancellation().cancelled()) {
+            if (survives) {
                 throw new IOException(
                         "can't record in the repository that the old members mustn't lead: "
                                 + e.getMessage(),
                         e);
             }
-            LOG.atWarn()
+            LOG.atLevel(tool.cancellation().cancelled() ? Level.DEBUG : Level.WARN)
                     .addKeyValue("error", e.getMessage())
                     .log(
                             "can't record the cluster's timeline in the repository, so a recovery may have to ask for it");
         }
+    }
+
+    /**
+     * A dispute lasts until an operator ends it, by a backup or by the choice in a recovery. Pure.
+     */
+    static LineRecord next(LineRecord old, LineRecord own, Claim claim, boolean recovered) {
+        if (old.survivor().filter(survivor -> survivor.timeline() > own.timeline()).isPresent()) {
+            return old;
+        }
+        if (claim == Claim.BY_OPERATOR
+                || recovered && old.timeline() < own.timeline() && !old.dismisses(own.timeline())) {
+            return own;
+        }
+        return old.timeline() > own.timeline()
+                        || old.dismisses(own.timeline())
+                        || old.rival() == own.timeline()
+                ? old.disputedBy(own.timeline())
+                : own.disputedBy(old.rival());
+    }
+
+    private static boolean beganByRecovery(PgBackRest tool, int timeline) {
+        return HistoryFile.entries(tool.postgres().files().dataDir(), timeline)
+                .filter(entries -> !entries.isEmpty() && entries.getLast().endedByRecovery())
+                .isPresent();
     }
 
     /**
@@ -97,8 +123,8 @@ public final class LineKeeper {
     }
 
     /**
-     * A failed test if the archive has a later timeline than the primary's. It makes the same
-     * choice as a recovery.
+     * A failed test if the archive has a later timeline than the primary's, or another leader's. It
+     * makes the same choice as a recovery.
      */
     public static Optional<SelfTest> foreign(PgBackRest tool, int timeline) throws IOException {
         JsonNode stanza = tool.info();
@@ -106,19 +132,23 @@ public final class LineKeeper {
             return Optional.empty();
         }
         Branches branches = Branches.of(tool, stanza);
-        if (branches.highest() <= timeline) {
+        Optional<Integer> rival =
+                branches.recorded()
+                        .filter(line -> line.rival() > 0)
+                        .map(line -> line.rival() == timeline ? line.timeline() : line.rival());
+        if (rival.isEmpty() && branches.highest() <= timeline) {
             return Optional.empty();
         }
         Optional<String> backup = Branches.laterFullBackup(stanza, timeline);
         Foreign meaning =
-                branches.likely() > timeline
+                rival.isPresent() || branches.likely() > timeline
                         ? Foreign.competes
                         : backup.isPresent() ? Foreign.has_backup : Foreign.ignored;
         return Optional.of(
                 SelfTest.failed(
                         SelfTest.Kind.line,
                         meaning.name(),
-                        branches.describe(branches.highest())
+                        branches.describe(rival.orElse(branches.highest()))
                                 + backup.map(label -> ", and the full backup " + label).orElse("")
                                 + ", but the cluster is on timeline "
                                 + timeline));

@@ -1,11 +1,11 @@
 package io.kumki.agent.features.backup;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.StorageNote;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -26,22 +26,35 @@ public record RepositoryMemory(OperatorStore store) {
 
     private static final Logger LOG = LoggerFactory.getLogger(RepositoryMemory.class);
 
+    private static final String LIST = " repositories=";
+
     private static final List<String> PLACE =
             List.of("type", "host", "s3-bucket", "gcs-bucket", "azure-container", "path");
 
     /** pgBackRest's statuses for a stanza without its directory, and without its files. */
     private static final List<Integer> ABSENT = List.of(1, 3);
 
-    /** Call it before the stanza is created. */
+    /** Call it before the stanza is created, because pgBackRest creates it in all repositories. */
     void requirePresent(PgBackRest tool) throws IOException {
-        JsonNode stanza = tool.stanza();
-        JsonNode first = stanza.path("repo").isEmpty() ? stanza : stanza.at("/repo/0");
-        if (ABSENT.contains(first.at("/status/code").asInt())) {
-            String place = place(tool);
-            if (note().read().equals(Optional.of(place))) {
-                throw new IOException(
-                        VANISHED + " (" + place + "), so PostgreSQL keeps its WAL. " + REMEDY);
-            }
+        List<String> absent = repositories(tool, ABSENT::contains);
+        if (absent.isEmpty()) {
+            return;
+        }
+        String place = place(tool);
+        List<String> had =
+                note().read()
+                        .filter(text -> text.startsWith(place + LIST))
+                        .map(text ->
+                                List.of(text.substring((place + LIST).length()).split(",", -1)))
+                        .orElse(List.of());
+        Optional<String> lost = absent.stream().filter(had::contains).findFirst();
+        if (lost.isPresent()) {
+            throw new IOException(
+                    VANISHED
+                            + " ("
+                            + (lost.get().equals(had.getFirst()) ? place : lost.get())
+                            + "), so PostgreSQL keeps its WAL. "
+                            + REMEDY);
         }
     }
 
@@ -51,7 +64,7 @@ public record RepositoryMemory(OperatorStore store) {
      */
     void remember(PgBackRest tool) {
         try {
-            note().keep(place(tool));
+            note().keep(place(tool) + LIST + String.join(",", repositories(tool, _ -> true)));
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("error", e.getMessage())
@@ -59,6 +72,20 @@ public record RepositoryMemory(OperatorStore store) {
         }
     }
 
+    /** The configured ones whose stanza has such a status, as in {@code repo1}. */
+    private static List<String> repositories(PgBackRest tool, IntPredicate status)
+            throws IOException {
+        return tool.stanza()
+                .path("repo")
+                .valueStream()
+                .filter(one -> status.test(one.at("/status/code").asInt()))
+                .map(one -> "repo" + one.path("key").asInt())
+                .toList();
+    }
+
+    /**
+     * Of the first repository. Older versions of pgBackRest don't show the options of the others.
+     */
     private static String place(PgBackRest tool) throws IOException {
         StringBuilder place = new StringBuilder("stanza=" + tool.settings().stanza());
         for (String option : PLACE) {

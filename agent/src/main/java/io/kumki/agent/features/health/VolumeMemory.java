@@ -1,6 +1,7 @@
 package io.kumki.agent.features.health;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.rejoin.data.MountPoints;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
@@ -14,9 +15,15 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,23 +68,35 @@ public final class VolumeMemory {
     /** Why the empty data directory mustn't be filled. Blocks. */
     public Optional<String> refusesCopy() throws IOException {
         PostgresConfig config = postgres.get();
-        Path now = MountPoints.of(config.files().dataDir());
         String prefix = prefix(config);
+        List<Path> before =
+                note().read().filter(text -> text.startsWith(prefix)).stream()
+                        .flatMap(text -> text.substring(prefix.length()).lines())
+                        .map(Path::of)
+                        .toList();
+        // the operator may have moved the data to another volume
+        boolean moved =
+                !before.isEmpty()
+                        && !before.getFirst().startsWith(MountPoints.of(config.files().dataDir()));
+        List<Path> unmounted = new ArrayList<>();
+        for (Path mount : moved ? List.<Path>of() : before) {
+            if (!MountPoints.of(mount).equals(mount)) {
+                unmounted.add(mount);
+            }
+        }
         missing =
-                note().read()
-                        .filter(text -> text.startsWith(prefix))
-                        .map(text -> Path.of(text.substring(prefix.length())))
-                        .filter(before -> before.startsWith(now) && !before.equals(now))
-                        .map(before ->
+                unmounted.stream()
+                        .findFirst()
+                        .map(mount ->
                                 Check.members
                                         .critical(
                                                 "its data was on a volume at "
-                                                        + before
+                                                        + mount
                                                         + ", which isn't mounted, so it makes no copy there",
                                                 "Mount that volume, or a new one. To use the disk below it instead, run "
                                                         + config.reinitCommand()
                                                         + ".")
-                                        .openly("its data volume isn't mounted"));
+                                        .openly("a volume of its data isn't mounted"));
         return missing.map(finding -> finding.problem() + ". " + finding.remedy());
     }
 
@@ -88,9 +107,20 @@ public final class VolumeMemory {
 
     private void remember() throws IOException {
         PostgresConfig config = postgres.get();
-        Path mount = MountPoints.of(config.files().dataDir());
-        if (mount.getParent() != null || note().read().isPresent()) {
-            note().keep(prefix(config) + mount);
+        Path data = config.files().dataDir();
+        ClusterLinks links = ClusterLinks.of(data);
+        Set<String> mounts = new LinkedHashSet<>();
+        for (Path place :
+                Stream.of(
+                                List.of(data),
+                                links.wal().stream().toList(),
+                                links.tablespaces().values())
+                        .flatMap(Collection::stream)
+                        .toList()) {
+            mounts.add(MountPoints.of(place).toString());
+        }
+        if (!mounts.equals(Set.of("/")) || note().read().isPresent()) {
+            note().keep(prefix(config) + String.join("\n", mounts));
         }
     }
 

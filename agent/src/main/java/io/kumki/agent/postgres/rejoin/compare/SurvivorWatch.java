@@ -8,7 +8,7 @@ import io.kumki.agent.time.Deadline;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.LineRecord;
-import io.kumki.ha.history.TimelineCheck;
+import io.kumki.dcs.cluster.LineRecord.Survivor;
 import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -32,7 +32,7 @@ public final class SurvivorWatch {
     private static final Duration STILL_PRIMARY = Duration.ofSeconds(20);
 
     /** A major upgrade or a new cluster begins with timeline 1 again. */
-    private record Mark(String systemIdentifier, int timeline) {}
+    private record Mark(String systemIdentifier, Survivor survivor) {}
 
     private final ServerSetup installation;
     private final PeriodicWork checks =
@@ -57,22 +57,19 @@ public final class SurvivorWatch {
         }
     }
 
-    /** The timeline that the survivor began; 0 if none is known. Doesn't block. */
-    public int timeline(LocalServer seen) {
+    /** The last one that the archive has shown for this data. Doesn't block. */
+    public Optional<Survivor> known(LocalServer seen) {
         return mark.filter(known ->
                         seen.control()
                                 .filter(data ->
                                         data.systemIdentifier().equals(known.systemIdentifier()))
                                 .isPresent())
-                .map(Mark::timeline)
-                .orElse(0);
+                .map(Mark::survivor);
     }
 
     /** Why a standby on this timeline mustn't be promoted. Blocks. */
     public Optional<String> barsPromotion(int timeline) throws IOException {
-        return read().map(Mark::timeline)
-                .filter(survivor -> survivor > timeline)
-                .map(TimelineCheck::describeEnd);
+        return read().filter(survivor -> survivor.timeline() > timeline).map(Survivor::described);
     }
 
     /**
@@ -80,37 +77,31 @@ public final class SurvivorWatch {
      * archive. Blocks.
      */
     public Optional<String> barsStart() throws IOException {
-        if (!primaryUntil.passed()) {
-            return Optional.empty();
-        }
-        Optional<Integer> survivor = read().map(Mark::timeline);
+        Optional<Survivor> survivor = primaryUntil.passed() ? read() : Optional.empty();
         // the control file shows a promotion only after the next checkpoint
         return survivor.isPresent()
-                        && survivor.get() > control().timeline()
-                        && Files.notExists(HistoryFile.file(installation.dataDir(), survivor.get()))
-                ? survivor.map(TimelineCheck::describeEnd)
+                        && survivor.get().timeline() > control().timeline()
+                        && Files.notExists(
+                                HistoryFile.file(installation.dataDir(), survivor.get().timeline()))
+                ? survivor.map(Survivor::described)
                 : Optional.empty();
     }
 
-    private Optional<Mark> read() throws IOException {
+    private Optional<Survivor> read() throws IOException {
         Optional<String> command = command();
-        Optional<LineRecord> found =
+        Optional<Survivor> survivor =
                 command.isEmpty()
                         ? Optional.empty()
                         : NewerTimeline.fetchText(
                                         installation.dataDir(), command.get(), LineRecord.FILE)
-                                .flatMap(LineRecord::parse);
-        Optional<LineRecord> marked =
-                found.filter(line ->
-                        line.survivor() > 0
-                                && line.cluster().equals(installation.config().clusterName()));
-        if (marked.isEmpty()) {
-            return Optional.empty();
+                                .flatMap(LineRecord::parse)
+                                .filter(line ->
+                                        line.cluster().equals(installation.config().clusterName()))
+                                .flatMap(LineRecord::survivor);
+        if (survivor.isPresent()) {
+            mark = Optional.of(new Mark(control().systemIdentifier(), survivor.get()));
         }
-        Optional<Mark> now =
-                Optional.of(new Mark(control().systemIdentifier(), marked.get().survivor()));
-        mark = now;
-        return now;
+        return survivor;
     }
 
     /**
