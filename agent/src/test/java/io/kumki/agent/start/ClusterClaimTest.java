@@ -90,6 +90,15 @@ class ClusterClaimTest {
     }
 
     @Test
+    void onlyACopyRunsNoSubscriptionsAndNoJobs() throws Exception {
+        assertThat(effective(node("staging", "service", "copy_of: shop")).postgres().parameters())
+                .containsEntry("max_logical_replication_workers", "0")
+                .containsEntry("cron.launch_active_jobs", "off");
+        assertThat(effective(node("staging", "service", "")).postgres().parameters())
+                .doesNotContainKeys("max_logical_replication_workers", "cron.launch_active_jobs");
+    }
+
+    @Test
     void itMayBeginAStandbyClusterUnlessEtcdHasAnotherConfiguration() throws Exception {
         NodeConfig node = node("spare", "service", STANDBY);
 
