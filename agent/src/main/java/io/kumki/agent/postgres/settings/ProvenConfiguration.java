@@ -165,10 +165,7 @@ public record ProvenConfiguration(
     private ProvenConfiguration only(
             List<String> names, Optional<String> rules, SortedMap<String, String> failed) {
         SortedMap<String, String> values = new TreeMap<>(failed);
-        values.keySet().removeAll(names);
-        names.stream()
-                .filter(parameters::containsKey)
-                .forEach(name -> values.put(name, parameters.get(name)));
+        names.forEach(name -> values.compute(name, (_, _) -> parameters.get(name)));
         SortedMap<String, ParameterChange> undone = new TreeMap<>(changes);
         undone.keySet().retainAll(names);
         return new ProvenConfiguration(values, rules, undone);
