@@ -181,7 +181,7 @@ class VariableEffectsTest {
                     FROM_BACKUP_MODE=recovery;FROM_BACKUP_PATH=/a | the stanza that it continues
                     FROM_BACKUP_MODE=clone;BACKUP_ENABLED=true;PGBACKREST_REPO1_TYPE=s3 | into its source
                     FROM_BACKUP_MODE=clone;FROM_BACKUP_TIME=2026-12-18 10:32:40 | with its zone
-                    FROM_BACKUP_MODE=clone;FROM_BACKUP_TIMELINE=2 | needs a time
+                    FROM_BACKUP_MODE=clone;FROM_BACKUP_TIMELINE=0 | FROM_BACKUP_TIMELINE
                     FROM_BACKUP_MODE=clone;FROM_BACKUP_TIME=2026-12-18 10:32Z;FROM_BACKUP_RESTORE_POINT=2026-12-18T10:32:00.123Z | remove one
                     """)
     void aMistakeInTheSourceEndsTheStart(String variables, String message) {

@@ -37,12 +37,16 @@ class ChartEditionTest {
     /** The paths that may differ from the last release's, with the reasons. */
     private static final Map<String, String> SINCE_THE_LAST =
             Map.of(
-                    "/Secret/shop-passwords/data/.*", "Helm generates random passwords",
-                    "/Job/.*/containers/0/args/2", "the Jobs' scripts have changed",
+                    "/Secret/shop-passwords/data/.*",
+                    "Helm generates random passwords",
+                    "/Job/.*/containers/0/args/2",
+                    "the Jobs' scripts have changed",
+                    "/ConfigMap/shop-scripts/data/0-0-setup.sh",
+                    "a password's file may have a Windows line end",
                     "/Job/.*/(metadata/(name|labels/kumki.io/checksum)|env/JOB_CHECKSUM/value)|/Role/shop-keys/rules/5/resourceNames/0",
-                            "the checksum covers the Jobs' scripts",
+                    "the checksum covers the Jobs' scripts",
                     "/StatefulSet/shop/metadata/annotations/kumki.io/(edition|older-defaults)",
-                            "the release records its edition");
+                    "the release records its edition");
 
     private static final Map<String, String> SINCE_0_5 =
             Map.of(
