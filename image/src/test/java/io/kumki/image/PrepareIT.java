@@ -31,15 +31,20 @@ class PrepareIT {
     private static final Map<String, String> SINCE_0_6 =
             Map.of(
                     "/services/haproxy/environment/MAX_READ_LAG",
-                    "a new setting, which is off by default");
+                    "a new setting, which is off by default",
+                    "/services/[^/]+/environment/FROM_BACKUP_.*",
+                    "passed on only if they are set");
 
     private static final Map<String, String> SINCE_0_5 =
             Map.of(
                     "/services/haproxy/environment/MAX_READ_LAG",
-                            "a new setting, which is off by default",
+                    "a new setting, which is off by default",
+                    "/services/[^/]+/environment/FROM_BACKUP_.*",
+                    "passed on only if they are set",
                     "/services/[^/]+/environment/KUMKI_EDITION",
-                            "the image creates a cluster of that edition",
-                    "/services/etcd.?/(command|volumes)/.*", "etcd.sh replaces a lost volume");
+                    "the image creates a cluster of that edition",
+                    "/services/etcd.?/(command|volumes)/.*",
+                    "etcd.sh replaces a lost volume");
 
     private final ComposeProject checkout;
 

@@ -64,7 +64,7 @@ class BackupIT {
             assertThat(kumkictl.exits(2, "doctor")).doesNotContain("backups:");
 
             Files.move(cluster.home().resolve("repo/backup"), cluster.home().resolve("moved"));
-            assertThat(kumkictl.exits(1, "backup run")).contains("missing stanza");
+            assertThat(kumkictl.exits(1, "backup run")).contains("have vanished");
             assertThat(kumkictl.exits(1, "backup list")).contains("missing stanza");
             assertThat(kumkictl.exits(1, "backup check")).contains("the last attempt failed");
 

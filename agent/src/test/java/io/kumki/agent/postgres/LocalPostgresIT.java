@@ -357,7 +357,9 @@ class LocalPostgresIT {
         assertThat(pg.server.parameterProblems())
                 .last()
                 .asString()
-                .contains("shared_preload_libraries=no_such_library", "work_mem=5MB", "pg_hba");
+                .contains("shared_preload_libraries=no_such_library", "pg_hba")
+                .doesNotContain("work_mem");
+        assertThat(pg.query("SHOW work_mem")).isEqualTo("5MB");
 
         // one that is corrected is no problem any more, and what is right counts with it
         await(pg.server.applyConfiguration(pg.config(Map.of("work_mem", "5MB"))));

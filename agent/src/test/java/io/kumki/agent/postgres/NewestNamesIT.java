@@ -175,7 +175,9 @@ class NewestNamesIT {
     @Test
     void commandsOfPgBackRest() {
         Set<String> ours =
-                all("(?<=\")(repo-(?!key|path)|stanza-)[a-z]+(?=\")", String.join(" ", SOURCES));
+                all(
+                        "(?<=\")(repo-(?!key|path|host)|stanza-)[a-z]+(?=\")",
+                        String.join(" ", SOURCES));
 
         assertThat(ours)
                 .contains("repo-rm", "stanza-create")
