@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.common.tls.TestKeys;
 import io.kumki.dcs.FreePort;
+import io.kumki.dcs.cluster.LineRecord;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -114,7 +115,12 @@ class BackupIT {
 
                 awaitIdleWithBackup(standby);
                 assertThat(standby.logText()).contains("the backup is complete");
+                // a copy of a survivor's data has this file too
+                Files.createFile(standby.data().resolve(LineRecord.SURVIVOR_REQUEST));
                 assertThat(kumkictl.exits(0, "backup run")).contains("on " + standby.name);
+                assertThat(standby.data().resolve(LineRecord.SURVIVOR_REQUEST))
+                        .as("only the leader may call itself the survivor")
+                        .exists();
                 assertThat(Files.readString(cluster.home().resolve("repo/backup/shop/backup.info")))
                         .contains("\"option-backup-standby\":true")
                         .doesNotContain("\"option-backup-standby\":false");

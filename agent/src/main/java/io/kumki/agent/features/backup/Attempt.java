@@ -128,7 +128,7 @@ final class Attempt {
     }
 
     private void record(Claim claim) throws IOException {
-        LineKeeper.record(tool, duty.timeline(), claim);
+        LineKeeper.record(tool, duty, claim);
         memory.remember(tool);
     }
 

@@ -36,9 +36,11 @@ public final class LineKeeper {
      * Needs a backup of the present database. A failure only counts while {@code kumkictl survive}
      * waits for the record.
      */
-    static void record(PgBackRest tool, int timeline, Claim claim) throws IOException {
+    static void record(PgBackRest tool, Duty duty, Claim claim) throws IOException {
+        int timeline = duty.timeline();
         Path request = tool.postgres().files().dataDir().resolve(LineRecord.SURVIVOR_REQUEST);
-        boolean survives = Files.exists(request);
+        // a standby may have copied the request with the survivor's data
+        boolean survives = duty.leads() && Files.exists(request);
         try {
             Branches branches = Branches.of(tool, tool.info());
             Optional<LineRecord> old = branches.recorded();
