@@ -81,9 +81,6 @@ class EarlierManualIT {
                             new Difference(
                                     "\\+connections.env HAPROXY_JDBC_URL=.*", "a new variable"),
                             new Difference(
-                                    "\\+.*cron.use_background_workers on",
-                                    "the access rules refuse the login of a job"),
-                            new Difference(
                                     "(-.*primary|\\+.*default)_stall_timeout 30",
                                     "the generated limit yields to fast failover"),
                             new Difference(

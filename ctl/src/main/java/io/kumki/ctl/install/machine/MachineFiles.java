@@ -12,7 +12,6 @@ import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
 import io.kumki.dcs.cluster.ChangedDefault;
 import io.kumki.dcs.cluster.ClusterSetting;
-import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -206,10 +205,6 @@ public record MachineFiles(
         List<String> rules = new ArrayList<>();
         if (has(ChangedDefault.LOG_FILES)) {
             parameters.putAll(ServerLog.PARAMETERS);
-        }
-        if (inherited.isEmpty() && bundle.cluster().edition().compareTo(Edition.V0_6) >= 0) {
-            // the access rules require a password, which a job of pg_cron lacks
-            parameters.put("cron.use_background_workers", "on");
         }
         inherited.ifPresent(old -> {
             parameters.putAll(old.parameters());
