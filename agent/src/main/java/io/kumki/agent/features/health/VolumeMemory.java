@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Remembers in etcd on which volume this machine has the member's data. If the machine boots
- * without that volume, the agent makes no copy below its mount point. A new disk at the same place
- * and a new machine need no further step. Thread-safe.
+ * Remembers in etcd on which volumes this machine has the member's data, WAL and tablespaces. If
+ * the machine boots without one, the agent makes no copy below its mount point. A new disk at the
+ * same place and a new machine need no further step. Thread-safe.
  */
 public final class VolumeMemory {
 

@@ -49,10 +49,8 @@ final class ExtensionWorkers {
                 continue;
             }
             try (Connection connection = opened) {
-                Sql.execute(
-                        connection,
-                        "SET session_replication_role = replica"); // their triggers need the
-                // library
+                // the tables' triggers would need the extension's library
+                Sql.execute(connection, "SET session_replication_role = replica");
                 sentences.addAll(step.run(connection, database));
             }
         }
