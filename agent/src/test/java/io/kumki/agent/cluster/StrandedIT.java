@@ -41,6 +41,11 @@ class StrandedIT {
             leader.execute("CHECKPOINT");
             keepsLog(leader, "128MB", "-1");
             blocked.killAll();
+            Await.until(
+                    "the end of its own stream",
+                    Duration.ofSeconds(20),
+                    () -> !active(leader, blocked.name),
+                    cluster::describe);
             // somebody else uses its slot: its stream is refused, our questions are answered
             Process thief = receive(cluster, leader, blocked.name);
             try {
@@ -75,7 +80,10 @@ class StrandedIT {
                                         .toString()
                                         .contains("the leader has the WAL"),
                         cluster::describe);
-                assertThat(blocked.status("/replica")).as("it stands still").isEqualTo(503);
+                assertThat(blocked.status("/replica"))
+                        .as(() ->
+                                "it stands still: " + blocked.json("/patroni") + cluster.describe())
+                        .isEqualTo(503);
                 assertThat(blocked.json("/patroni").path("standstill").path("reason").asText())
                         .contains("nothing has been received or replayed for");
                 assertThat(stalledSeconds(blocked)).isGreaterThan(30);

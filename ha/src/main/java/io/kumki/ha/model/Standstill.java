@@ -17,9 +17,14 @@ public record Standstill(Lsn received, Lsn replayed, long sinceNanos, long seenN
         return new Standstill(received, replayed, sinceNanos, nanos);
     }
 
-    /** A restart sets the received position back, which is no progress. */
+    /**
+     * A restart sets both positions back, and reaching them again is no progress. A stream from an
+     * earlier position is, because it follows a rewind or a restore.
+     */
     public boolean matches(LocalServer.Answer.Standby standby) {
-        return standby.replayedLsn().equals(replayed)
+        boolean repeats =
+                standby.receiver().isEmpty() && standby.replayedLsn().compareTo(replayed) < 0;
+        return (repeats || standby.replayedLsn().equals(replayed))
                 && standby.receivedLsn().compareTo(received.max(replayed)) <= 0;
     }
 }

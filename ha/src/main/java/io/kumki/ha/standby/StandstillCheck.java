@@ -13,8 +13,8 @@ public final class StandstillCheck {
     private StandstillCheck() {}
 
     /**
-     * What a turn shows; empty if this member doesn't stand still. A restart or a missed answer is
-     * no progress, so it doesn't end a standstill.
+     * What a turn shows; empty if this member doesn't stand still. A restart, or a missed answer of
+     * the server or of etcd, is no progress, so it doesn't end a standstill.
      */
     static Optional<Standstill> look(Situation s) {
         if (s.server().answer().isEmpty()) {
@@ -49,7 +49,7 @@ public final class StandstillCheck {
                 .answer()
                 .filter(LocalServer.Answer.Standby.class::isInstance)
                 .map(LocalServer.Answer.Standby.class::cast)
-                .filter(standby -> s.otherLeads() && !s.self().tags().nostream())
+                .filter(_ -> (s.otherLeads() || s.etcdSilent()) && !s.self().tags().nostream())
                 .filter(standby -> !standby.replayPaused() && !standby.delayed())
                 .filter(standby -> leaderPosition(s).compareTo(standby.position()) > 0);
     }

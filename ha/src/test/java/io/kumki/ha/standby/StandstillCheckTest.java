@@ -84,6 +84,37 @@ class StandstillCheckTest {
                 .isEqualTo(NOW + ofSeconds(33).toNanos());
     }
 
+    @Test
+    void aStandstillOutlivesASilentEtcd() {
+        Answer.Standby behind = Situations.standbyAnswer(900, false);
+        Memory before = turn(Memory.FRESH, behind, 0);
+        Situation silent =
+                standby()
+                        .at(NOW + ofSeconds(40).toNanos())
+                        .answers(behind)
+                        .silent()
+                        .memory(_ -> before)
+                        .get();
+        Memory during = MemoryUpdate.refresh(silent);
+        assertThat(StandstillCheck.lasting(silent.withMemory(during))).hasValue(ofSeconds(40));
+        assertThat(turn(during, behind, 42).standby().standstill().orElseThrow().sinceNanos())
+                .isEqualTo(NOW);
+    }
+
+    /** A restarted server answers before it has replayed its own WAL again. */
+    @Test
+    void aRepeatedReplayIsNoProgress() {
+        Memory before = turn(Memory.FRESH, Situations.standbyAnswer(900, false), 0);
+        Memory repeats = turn(before, Situations.standbyAnswer(800, false), 33);
+        Memory after = turn(repeats, Situations.standbyAnswer(900, false), 35);
+        assertThat(after.standby().standstill().orElseThrow().sinceNanos()).isEqualTo(NOW);
+
+        Memory rewound = turn(before, Situations.standbyAnswer(800, true), 33);
+        assertThat(rewound.standby().standstill().orElseThrow().sinceNanos())
+                .as("a stream from an earlier position, as after a rewind")
+                .isEqualTo(NOW + ofSeconds(33).toNanos());
+    }
+
     /** A WAL receiver says that it streams until it is told that the log it wants is gone. */
     @Test
     void aStreamThatBringsNothingDoesNotEndAStall() {
