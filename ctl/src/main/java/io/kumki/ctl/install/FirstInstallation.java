@@ -12,6 +12,7 @@ import io.kumki.ctl.install.machine.InstalledFiles;
 import io.kumki.ctl.install.machine.LocalSoftware;
 import io.kumki.ctl.install.machine.MachineChecks;
 import io.kumki.ctl.install.machine.MachineFiles;
+import io.kumki.ctl.install.machine.MachineNetwork;
 import io.kumki.ctl.install.machine.MachineSize;
 import io.kumki.ctl.install.machine.ServerLog;
 import io.kumki.ctl.install.machine.SiteSettings;
@@ -102,7 +103,7 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
             files.software().requireSuitsPgBackRest(LocalProgram.require("pgbackrest", "version"));
         }
         awaitEarlierPooler(files);
-        MachineChecks.requirePorts(files, debian.ports());
+        MachineNetwork.requirePorts(files, debian.ports());
         HERE.requireUnused(files);
 
         List<Preparation> preparations = new ArrayList<>(backups.preparations());

@@ -10,6 +10,7 @@ import io.kumki.ctl.install.machine.LocalEtcd;
 import io.kumki.ctl.install.machine.LocalSoftware;
 import io.kumki.ctl.install.machine.MachineChecks;
 import io.kumki.ctl.install.machine.MachineFiles;
+import io.kumki.ctl.install.machine.MachineNetwork;
 import io.kumki.ctl.install.machine.ServerLog;
 import io.kumki.ctl.install.system.EtcdStart;
 import io.kumki.ctl.install.system.LocalProgram;
@@ -82,7 +83,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
 
     @Override
     public void checkOnly() throws IOException {
-        MachineChecks.requireAddress(bundle.machine());
+        MachineNetwork.requireAddress(bundle.machine());
         MachineChecks.requireSystemd();
         if (check(HERE).isPresent()) {
             print("This machine is installed already, and the bundle belongs to it.");

@@ -7,6 +7,7 @@ import io.kumki.ctl.install.machine.InstalledFiles;
 import io.kumki.ctl.install.machine.LocalEtcd;
 import io.kumki.ctl.install.machine.MachineChecks;
 import io.kumki.ctl.install.machine.MachineFiles;
+import io.kumki.ctl.install.machine.MachineNetwork;
 import io.kumki.ctl.install.system.EtcdStart;
 import io.kumki.ctl.install.system.Ports;
 import io.kumki.ctl.install.system.ServiceWatch;
@@ -60,7 +61,7 @@ record WitnessInstaller(Session session, WitnessBundle bundle, InstallRequest re
 
     @Override
     public void checkOnly() throws IOException {
-        MachineChecks.requireAddress(bundle.machine());
+        MachineNetwork.requireAddress(bundle.machine());
         MachineChecks.requireSystemd();
         if (before().isPresent()) {
             print("This machine is installed already, and the bundle belongs to it.");

@@ -6,6 +6,7 @@ import io.kumki.ctl.install.machine.Consent;
 import io.kumki.ctl.install.machine.InstallRequest;
 import io.kumki.ctl.install.machine.InstalledFiles;
 import io.kumki.ctl.install.machine.MachineChecks;
+import io.kumki.ctl.install.machine.MachineNetwork;
 import io.kumki.ctl.setup.BundleFile;
 import io.kumki.ctl.setup.MachineBundle;
 import java.io.IOException;
@@ -163,7 +164,7 @@ public final class InstallCommand extends SetupCommand {
         } else if (check) {
             installer.checkOnly();
         } else {
-            MachineChecks.requireAddress(bundle.machine());
+            MachineNetwork.requireAddress(bundle.machine());
             MachineChecks.requireSystemd();
             try {
                 installer.install(consents(), limit);

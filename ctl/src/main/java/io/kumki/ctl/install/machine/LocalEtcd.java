@@ -79,8 +79,8 @@ public record LocalEtcd(Session session, MachineBundle bundle, InstallRequest re
         MachineChecks.requireEtcdPrograms();
         HERE.requireNoEtcd();
         DebianServices debian = new DebianServices(bundle.machine());
-        MachineChecks.requirePort(bundle.machine(), Machine.ETCD_PORT, debian.ports());
-        MachineChecks.requirePort(bundle.machine(), Machine.ETCD_PEER_PORT, debian.ports());
+        MachineNetwork.requirePort(bundle.machine(), Machine.ETCD_PORT, debian.ports());
+        MachineNetwork.requirePort(bundle.machine(), Machine.ETCD_PEER_PORT, debian.ports());
         Layout layout = bundle.cluster().layout();
         try (CertificateTrial trial = new CertificateTrial(bundle)) {
             trial.refuseStrangers();
