@@ -21,7 +21,12 @@ public record HostPort(String host, int port) {
     /** {@code HOST:PORT}, IPv6 addresses in brackets. */
     @Override
     public String toString() {
-        return (host.contains(":") ? "[" + host + "]" : host) + ":" + port;
+        return inUrl(host) + ":" + port;
+    }
+
+    /** Puts an IPv6 address in brackets. */
+    public static String inUrl(String host) {
+        return host.contains(":") ? "[" + host + "]" : host;
     }
 
     /** Reads {@code HOST:PORT}; empty if that isn't its form. */

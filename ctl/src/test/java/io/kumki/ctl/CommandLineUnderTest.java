@@ -29,6 +29,9 @@ public final class CommandLineUnderTest {
 
     private static final Instant NOW = Instant.parse("2026-11-21T05:28:05.173456Z");
 
+    /** A test may set another clock. */
+    public Clock clock = Clock.fixed(NOW, ZoneOffset.UTC);
+
     private final StoreOpener stores;
     private final Map<String, String> environment = new TreeMap<>();
     private final List<Duration> pauses = new ArrayList<>();
@@ -95,7 +98,6 @@ public final class CommandLineUnderTest {
     }
 
     private Surroundings surroundings(Console console) {
-        Clock clock = Clock.fixed(NOW, ZoneOffset.UTC);
         return new Surroundings(
                 console, environment, clock, this::pause, new Random(1), stores, nodeFile);
     }

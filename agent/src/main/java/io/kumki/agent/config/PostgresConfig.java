@@ -156,6 +156,15 @@ public record PostgresConfig(
                     .orElse(this);
         }
 
+        /** For the member's own server, whose certificate needn't name {@code localhost}. */
+        public Credentials at(String host) {
+            SortedMap<String, String> local = new TreeMap<>(options);
+            local.replace("sslmode", "verify-full", "verify-ca");
+            return host.equals("localhost")
+                    ? new Credentials(username, password, local, pair)
+                    : this;
+        }
+
         public Credentials usingOtherPassword() {
             return using(
                     has(PasswordPair.InForce.NEXT)

@@ -85,7 +85,7 @@ public final class HostNames extends InetAddressResolverProvider {
         return ADDRESSES.inDoubt(host);
     }
 
-    private static boolean isAddress(String host) {
+    public static boolean isAddress(String host) {
         return host.contains(":") || host.matches("[0-9.]+");
     }
 }

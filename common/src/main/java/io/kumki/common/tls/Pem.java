@@ -81,7 +81,7 @@ public final class Pem {
         return text.toString();
     }
 
-    static String block(String kind, byte[] der) {
+    public static String block(String kind, byte[] der) {
         return "-----BEGIN "
                 + kind
                 + "-----\n"
@@ -226,7 +226,8 @@ public final class Pem {
         return at + 2 + (first < 0x80 ? 0 : first & 0x7f);
     }
 
-    private static byte[] bytes(String block) {
+    /** The content of a block. */
+    public static byte[] bytes(String block) {
         return Base64.getMimeDecoder()
                 .decode(
                         block.replaceAll("-----[^-]+-----", "")

@@ -250,7 +250,10 @@ public final class Arrival {
         print("  " + ClientFiles.firstUrl(bundle.cluster()));
         print("Without HAProxy, a driver that takes several hosts finds the primary itself:");
         print("  " + ClientFiles.url(bundle.cluster(), Machine.POSTGRES_PORT));
-        print("The directory clients from kumkictl init has haproxy.cfg, ca.crt and the password.");
+        print(
+                "The directory clients from kumkictl init has haproxy.cfg, "
+                        + bundle.cluster().serverFiles().authorities()
+                        + " and the password.");
         if (!session.config().value("pgbouncer.enabled").equals(Optional.of("true"))) {
             print(
                     "The pooler is off. It is optional, and needs PgBouncer 1.22 or newer (docs/tasks/pooler.md).");

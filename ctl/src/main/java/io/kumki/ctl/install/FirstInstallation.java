@@ -17,6 +17,7 @@ import io.kumki.ctl.install.machine.MachineSize;
 import io.kumki.ctl.install.machine.ServerLog;
 import io.kumki.ctl.install.machine.SiteSettings;
 import io.kumki.ctl.install.machine.Trial;
+import io.kumki.ctl.install.machine.VolumeAccess;
 import io.kumki.ctl.install.system.DebianServices;
 import io.kumki.ctl.install.system.EtcdServers;
 import io.kumki.ctl.install.system.EtcdStart;
@@ -107,7 +108,13 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
         HERE.requireUnused(files);
 
         List<Preparation> preparations = new ArrayList<>(backups.preparations());
-        MachineChecks.dataAccess(files.software().dataDir()).ifPresent(preparations::add);
+        preparations.addAll(VolumeAccess.preparations(files));
+        if (request.dataDir().isPresent()
+                && bundle.cluster().options().volumes().data().isEmpty()) {
+            warn(
+                    "--data-dir counts only for this machine. So that a replacement gets it too, add this line to cluster.yml: data_dir: "
+                            + request.dataDir().get());
+        }
         preparations.addAll(debian.preparations());
         backups.warnings().forEach(this::warn);
         adopted.ifPresent(plan -> plan.warnings().forEach(this::warn));
@@ -219,14 +226,7 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
                     "--data-dir is %s, but the adopted server's data stays in %s. Leave the option out"
                             .formatted(request.dataDir().get(), dataDir));
         }
-        return new InstallRequest(
-                request.binDir(),
-                Optional.of(dataDir.toString()),
-                request.pooler(),
-                request.occasion(),
-                request.time(),
-                request.restorePoint(),
-                request.timeline());
+        return request.withDataDir(Optional.of(dataDir.toString()));
     }
 
     private void requireEtcdServers() {
@@ -313,7 +313,11 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
     }
 
     private MachineFiles files(InstallRequest wanted, Optional<Integer> major) throws IOException {
-        return MachineFiles.of(bundle, LocalSoftware.choose(bundle, wanted, major), wanted, HERE);
+        return MachineFiles.of(
+                bundle,
+                LocalSoftware.choose(bundle, wanted.placed(bundle.cluster()), major),
+                wanted,
+                HERE);
     }
 
     private void warn(String text) {

@@ -21,6 +21,7 @@ import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.dcs.cluster.ChangedDefault;
@@ -28,6 +29,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -64,7 +66,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
             LocalSoftware software =
                     LocalSoftware.choose(
                             bundle,
-                            request,
+                            request.placed(bundle.cluster()),
                             adoption.filter(_ -> request.binDir().isEmpty()).map(Adoption::major));
             MachineFiles files = MachineFiles.of(bundle, software, request, target);
             target.requireUnused(files);
@@ -83,7 +85,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
 
     @Override
     public void checkOnly() throws IOException {
-        MachineNetwork.requireAddress(bundle.machine());
+        MachineNetwork.requireAddress(bundle);
         MachineChecks.requireSystemd();
         if (check(HERE).isPresent()) {
             print("This machine is installed already, and the bundle belongs to it.");
@@ -165,6 +167,12 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
         if (request.recover() && bundle.cluster().options().backups().isEmpty()) {
             throw new CtlException(
                     "the cluster was set up with --no-backups, so there is nothing to recover from");
+        }
+        Optional<Instant> end = bundle.company().map(Credentials::validUntil);
+        if (before.isEmpty() && end.filter(session.clock().instant()::isAfter).isPresent()) {
+            throw new CtlException(
+                    "your CA's certificate for %s ended at %s. Bring a new one with kumkictl certificates import"
+                            .formatted(bundle.machine().name(), end.orElseThrow()));
         }
         if (before.isPresent()) {
             Map<String, ?> node =

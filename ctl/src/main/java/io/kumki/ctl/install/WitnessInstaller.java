@@ -61,7 +61,7 @@ record WitnessInstaller(Session session, WitnessBundle bundle, InstallRequest re
 
     @Override
     public void checkOnly() throws IOException {
-        MachineNetwork.requireAddress(bundle.machine());
+        MachineNetwork.requireAddress(bundle);
         MachineChecks.requireSystemd();
         if (before().isPresent()) {
             print("This machine is installed already, and the bundle belongs to it.");

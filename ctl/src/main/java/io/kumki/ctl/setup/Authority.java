@@ -71,6 +71,14 @@ record Authority(TlsIdentity identity) {
         }
     }
 
+    /** Whether this is a CA of {@code kumkictl init}, or a certificate that one has signed. */
+    static boolean isOwn(X509Certificate certificate) {
+        return certificate
+                .getIssuerX500Principal()
+                .getName()
+                .matches("CN=(etcd-|citus-)?ca \\p{XDigit}{8},O=[\\w-]+");
+    }
+
     Instant validUntil() {
         return identity.chain().getFirst().getNotAfter().toInstant();
     }
@@ -167,7 +175,7 @@ record Authority(TlsIdentity identity) {
                 keys.getPrivate());
     }
 
-    private static KeyPair newKeys() throws GeneralSecurityException {
+    static KeyPair newKeys() throws GeneralSecurityException {
         KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
         generator.initialize(new ECGenParameterSpec("secp256r1"), RANDOM);
         return generator.generateKeyPair();

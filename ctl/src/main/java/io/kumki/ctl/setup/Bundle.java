@@ -9,6 +9,7 @@ import java.util.TreeMap;
  * All that one member needs.
  *
  * @param citus empty without Citus
+ * @param company empty without a company's CA, and until that has signed this machine's request
  */
 public record Bundle(
         Description cluster,
@@ -17,7 +18,8 @@ public record Bundle(
         StorageOptions storage,
         Credentials node,
         Credentials etcd,
-        Optional<Credentials> citus)
+        Optional<Credentials> citus,
+        Optional<Credentials> company)
         implements MachineBundle {
 
     @Override
@@ -25,7 +27,13 @@ public record Bundle(
         SortedMap<String, String> files = new TreeMap<>(node.files(Credentials.Names.NODE));
         files.putAll(etcd.files(Credentials.Names.ETCD));
         citus.ifPresent(own -> files.putAll(own.files(Credentials.Names.CITUS)));
+        company.ifPresent(own -> files.putAll(own.files(Credentials.Names.COMPANY)));
         return files;
+    }
+
+    /** Such a bundle isn't written, because no client would accept its server. */
+    public boolean awaitsCertificate() {
+        return cluster.options().companyCa() && company.isEmpty();
     }
 
     /** Under this name, the repository has this machine's backups. The agent derives the same. */
@@ -44,7 +52,7 @@ public record Bundle(
     /** For a cluster that has taken the renewed passwords. */
     public Bundle withoutPreviousPasswords() {
         return new Bundle(
-                cluster, machine, passwords.withoutPrevious(), storage, node, etcd, citus);
+                cluster, machine, passwords.withoutPrevious(), storage, node, etcd, citus, company);
     }
 
     /** The cluster's other members. */
@@ -56,6 +64,6 @@ public record Bundle(
 
     @Override
     public List<Credentials> certificates() {
-        return List.of(node, etcd);
+        return etcd.certificate().isEmpty() ? List.of(node) : List.of(node, etcd);
     }
 }

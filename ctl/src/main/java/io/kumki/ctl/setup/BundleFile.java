@@ -38,7 +38,8 @@ public final class BundleFile {
                                     StorageOptions.FILE),
                             Credentials.Names.NODE.all(),
                             Credentials.Names.ETCD.all(),
-                            Credentials.Names.CITUS.all())
+                            Credentials.Names.CITUS.all(),
+                            Credentials.Names.COMPANY.all())
                     .flatMap(List::stream)
                     .toList();
 
@@ -65,11 +66,7 @@ public final class BundleFile {
     /** Reads and checks a bundle, or throws a {@link CtlException}. */
     public static MachineBundle read(Path file) {
         try (ZipFile zip = new ZipFile(file.toFile())) {
-            Map<String, String> entries = entries(zip);
-            return of(name ->
-                    Optional.ofNullable(entries.get(name))
-                            .orElseThrow(
-                                    () -> new CtlException("the entry " + name + " is missing")));
+            return of(entries(zip));
         } catch (ZipException | EOFException | CtlException e) {
             throw new CtlException(
                     "%s is damaged, or isn't a bundle for this version of Kumki (%s). Copy it again from the directory that kumkictl init wrote"
@@ -82,7 +79,12 @@ public final class BundleFile {
         }
     }
 
-    private static MachineBundle of(UnaryOperator<String> entry) {
+    private static MachineBundle of(Map<String, String> entries) {
+        UnaryOperator<String> entry =
+                name ->
+                        Optional.ofNullable(entries.get(name))
+                                .orElseThrow(() ->
+                                        new CtlException("the entry " + name + " is missing"));
         Description cluster =
                 DescriptionFile.parse(entry.apply(DescriptionFile.NAME), DescriptionFile.NAME);
         Machine machine = cluster.layout().machine(entry.apply(MACHINE));
@@ -97,9 +99,12 @@ public final class BundleFile {
                 StorageOptions.parseLiterally(
                         entry.apply(StorageOptions.FILE), StorageOptions.FILE),
                 Credentials.read(Credentials.Names.NODE, entry),
-                Credentials.read(Credentials.Names.ETCD, entry),
+                Credentials.ofEtcd(cluster, Credentials.Names.ETCD, entries::containsKey, entry),
                 cluster.layout().citus()
                         ? Optional.of(Credentials.read(Credentials.Names.CITUS, entry))
+                        : Optional.empty(),
+                cluster.options().companyCa()
+                        ? Optional.of(Credentials.read(Credentials.Names.COMPANY, entry))
                         : Optional.empty());
     }
 

@@ -1,5 +1,6 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.config.HostPort;
 import io.kumki.ctl.setup.Defaults.Choice;
 import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
@@ -15,16 +16,22 @@ public final class ClientFiles {
     private static final String END_LONG_WORK =
             "\n# Some of these strings end long work, because they have tcp_user_timeout or socketTimeout. Use the BATCH strings for that.";
 
+    private static final int HAPROXY_PORT = 5000;
+
     private ClientFiles() {}
 
     /** The application's connection string for HAProxy's port 5000, without its password. */
     public static String firstUrl(Description cluster) {
-        return firstUrl(cluster.clients(), cluster.clients().haproxyHost());
+        return "postgresql://%s@%s/%s?%s"
+                .formatted(
+                        cluster.clients().role(),
+                        new HostPort(cluster.haproxyHost(), HAPROXY_PORT),
+                        cluster.clients().database(),
+                        tls(cluster));
     }
 
-    private static String firstUrl(Clients application, String haproxy) {
-        return "postgresql://%s@%s:5000/%s?sslmode=verify-full&sslrootcert=ca.crt"
-                .formatted(application.role(), haproxy, application.database());
+    private static String tls(Description cluster) {
+        return "sslmode=verify-full&sslrootcert=" + cluster.serverFiles().authorities();
     }
 
     /** The application's connection string with all members, for libpq and without its password. */
@@ -33,21 +40,23 @@ public final class ClientFiles {
     }
 
     private static String url(Description cluster, int port, String limits) {
-        return "postgresql://%s@%s/%s?sslmode=verify-full&sslrootcert=ca.crt&%s%s"
+        return "postgresql://%s@%s/%s?%s&%s%s"
                 .formatted(
                         cluster.clients().role(),
                         String.join(",", hosts(cluster, port)),
                         cluster.clients().database(),
+                        tls(cluster),
                         limits,
                         port == Machine.POOLER_PORT ? "" : "&target_session_attrs=read-write");
     }
 
     private static String jdbcUrl(Description cluster, int port, String limits) {
-        return "jdbc:postgresql://%s/%s?user=%s&sslmode=verify-full&sslrootcert=ca.crt&%s%s"
+        return "jdbc:postgresql://%s/%s?user=%s&%s&%s%s"
                 .formatted(
                         String.join(",", hosts(cluster, port)),
                         cluster.clients().database(),
                         cluster.clients().role(),
+                        tls(cluster),
                         limits,
                         port == Machine.POOLER_PORT ? "" : "&targetServerType=primary");
     }
@@ -57,7 +66,7 @@ public final class ClientFiles {
     }
 
     private static List<String> hosts(List<Machine> machines, int port) {
-        return machines.stream().map(machine -> machine.address() + ":" + port).toList();
+        return machines.stream().map(machine -> machine.endpoint(port)).toList();
     }
 
     /**
@@ -80,7 +89,13 @@ public final class ClientFiles {
                 new Description(
                         installed.name(),
                         installed.layout(),
-                        application,
+                        new Clients(
+                                installed.clients().networks(),
+                                installed.clients().names(),
+                                application.database(),
+                                application.role(),
+                                installed.clients().haproxy(),
+                                installed.clients().maxReadLag()),
                         installed.options(),
                         installed.revision());
         Template file = new Template("connections.env");
@@ -99,7 +114,9 @@ public final class ClientFiles {
                 });
         return file.with("long_work", endLongWork(defaults) ? END_LONG_WORK : "")
                 .with("name", cluster.name())
-                .with("haproxy", installed.clients().haproxyHost())
+                .with("haproxy", HostPort.inUrl(cluster.haproxyHost()))
+                .with("tls", tls(cluster))
+                .with("root", cluster.serverFiles().authorities())
                 .with("role", cluster.clients().role())
                 .with("database", cluster.clients().database())
                 .with(
@@ -107,7 +124,7 @@ public final class ClientFiles {
                         password.map(text ->
                                         "export PGPASSWORD='" + text.replace("'", "'\\''") + "'")
                                 .orElse("# The password is unchanged."))
-                .with("HAPROXY_URL", firstUrl(application, installed.clients().haproxyHost()))
+                .with("HAPROXY_URL", firstUrl(cluster))
                 .with("BATCH_URL", url(cluster, Machine.POSTGRES_PORT))
                 .with(
                         "BATCH_JDBC_URL",

@@ -24,14 +24,14 @@ public record Clients(
     public static final List<String> CLUSTER_ROLES =
             List.of("postgres", "replicator", "rewinder", "kumki_pooler");
 
-    private static final String EVERY_ADDRESS = "0.0.0.0";
+    private static final List<String> EVERY_ADDRESS = List.of("0.0.0.0", "::");
 
     public Clients {
         networks = List.copyOf(networks);
         names = List.copyOf(names);
         networks.forEach(network -> Syntax.NETWORK.check("the clients' network", network));
         names.forEach(name -> Syntax.HOST.check("the client name", name));
-        haproxy.filter(address -> !address.equals(EVERY_ADDRESS))
+        haproxy.filter(address -> !EVERY_ADDRESS.contains(address))
                 .ifPresent(address -> Syntax.ADDRESS.check("HAProxy's address", address));
         maxReadLag.ifPresent(lag -> Syntax.SIZE.check("max_read_lag (--max-read-lag)", lag));
         if (Syntax.NAME
@@ -55,6 +55,6 @@ public record Clients(
 
     /** The address under which applications reach HAProxy. */
     String haproxyHost() {
-        return haproxy.filter(address -> !address.equals(EVERY_ADDRESS)).orElse("127.0.0.1");
+        return haproxy.filter(address -> !EVERY_ADDRESS.contains(address)).orElse("127.0.0.1");
     }
 }

@@ -54,14 +54,23 @@ public record ClusterDirectory(Path path) {
         return Files.isRegularFile(directory.resolve(DescriptionFile.NAME));
     }
 
-    /** Creates the directory, which must not exist, with new secrets. */
-    public List<Bundle> create(
-            Description cluster,
+    /**
+     * What the operator brings to a new cluster.
+     *
+     * @param companyCa the file with the company's root
+     */
+    public record Given(
             StorageOptions storage,
             Optional<Credentials> externalEtcd,
-            Instant now)
-            throws IOException {
-        Secrets secrets = new Secrets(Passwords.random(), storage.writtenIn(0));
+            Optional<String> etcdPassword,
+            Optional<Path> companyCa) {}
+
+    /** Creates the directory, which must not exist, with new secrets. */
+    public List<Bundle> create(Description cluster, Given given, Instant now) throws IOException {
+        Secrets secrets =
+                new Secrets(Passwords.random(given.etcdPassword()), given.storage().writtenIn(0));
+        Optional<Credentials> externalEtcd = given.externalEtcd();
+        Optional<CompanyCa> root = given.companyCa().map(file -> CompanyCa.read(file, now));
         try {
             Files.createDirectory(path, AtomicFiles.PRIVATE_DIRECTORY);
         } catch (FileAlreadyExistsException e) {
@@ -75,6 +84,9 @@ public record ClusterDirectory(Path path) {
                 Disk.write(secret(file.getKey()), file.getValue(), Disk.Access.PRIVATE);
             }
         }
+        if (root.isPresent()) {
+            company().trust(root.get());
+        }
         createAuthorities(cluster, now);
         return write(cluster, secrets, bundles(cluster, secrets, now));
     }
@@ -82,6 +94,25 @@ public record ClusterDirectory(Path path) {
     /** Writes the next revision. A change that is refused writes nothing. */
     public List<Bundle> update(UnaryOperator<Description> change, Instant now) throws IOException {
         return update(change, next -> new Secrets(passwords(), storage(next)), now);
+    }
+
+    /** Writes the next revision, with certificates that the company's CA has signed. */
+    public List<Bundle> importCertificates(List<Path> files, Optional<Path> root, Instant now)
+            throws IOException {
+        try (var _ = Disk.lock(path.resolve(".lock"))) {
+            Path file = path.resolve(DescriptionFile.NAME);
+            company()
+                    .accept(
+                            DescriptionFile.parse(Disk.read(file), file.toString()),
+                            files,
+                            root,
+                            now);
+        }
+        return update(UnaryOperator.identity(), now);
+    }
+
+    public CompanyCertificates company() {
+        return new CompanyCertificates(path);
     }
 
     /** Writes the next revision, with new passwords for the cluster's own roles. */
@@ -200,7 +231,17 @@ public record ClusterDirectory(Path path) {
                 DescriptionFile.text(cluster),
                 Disk.Access.PUBLIC);
         for (MachineBundle bundle : all) {
-            Disk.write(bundleFile(bundle.machine()), BundleFile.toZip(bundle), Disk.Access.PRIVATE);
+            if (bundle instanceof Bundle member && member.awaitsCertificate()) {
+                Files.deleteIfExists(bundleFile(bundle.machine()));
+            } else {
+                Disk.write(
+                        bundleFile(bundle.machine()),
+                        BundleFile.toZip(bundle),
+                        Disk.Access.PRIVATE);
+            }
+        }
+        if (cluster.options().companyCa()) {
+            company().publish(cluster);
         }
         DeployScript.write(path, cluster);
         List<Bundle> bundles =
@@ -226,13 +267,30 @@ public record ClusterDirectory(Path path) {
         Credentials etcd =
                 cluster.layout().externalEtcd().isEmpty()
                         ? issue(ETCD_CA, cluster.revision(), hosts, now)
-                        : Credentials.read(Credentials.Names.ETCD, name -> Disk.read(secret(name)));
+                        : Credentials.ofEtcd(
+                                cluster,
+                                Credentials.Names.ETCD,
+                                name -> Files.exists(secret(name)),
+                                name -> Disk.read(secret(name)));
+        if (cluster.options().etcd().user().isPresent()
+                && secrets.passwords().find(Passwords.Use.etcd).isEmpty()) {
+            throw new CtlException(
+                    "cluster.yml has etcd_user, but %s lacks the key etcd. Write that user's password there"
+                            .formatted(secret(Passwords.FILE)));
+        }
         Optional<Credentials> citus =
                 cluster.layout().citus()
                         ? Optional.of(issue(CITUS_CA, cluster.revision(), hosts, now))
                         : Optional.empty();
         return new Bundle(
-                cluster, machine, secrets.passwords(), secrets.storage(), node, etcd, citus);
+                cluster,
+                machine,
+                secrets.passwords(),
+                secrets.storage(),
+                node,
+                etcd,
+                citus,
+                cluster.options().companyCa() ? company().of(machine) : Optional.empty());
     }
 
     private static List<String> hosts(Machine machine) {

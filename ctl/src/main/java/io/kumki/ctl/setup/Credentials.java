@@ -10,10 +10,13 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * What one side of a TLS connection needs, as PEM texts.
+ * What one side of a TLS connection needs, as PEM texts. Those that an external etcd doesn't need
+ * are empty.
  *
  * @param authorities the CAs that it trusts
  */
@@ -29,6 +32,10 @@ public record Credentials(String authorities, String certificate, String key) {
 
         /** With these, Citus logs in to other nodes. Only members have a certificate of that CA. */
         public static final Names CITUS = new Names("citus-ca.crt", "citus.crt", "citus.key");
+
+        /** For PostgreSQL and the pooler, if a company's CA signs their certificate. */
+        public static final Names COMPANY =
+                new Names("company-ca.crt", "company.crt", "company.key");
 
         List<String> all() {
             return List.of(authorities, certificate, key);
@@ -47,6 +54,23 @@ public record Credentials(String authorities, String certificate, String key) {
         return read;
     }
 
+    /** Reads what etcd needs: no file without TLS, and only its CA if there is a password. */
+    public static Credentials ofEtcd(
+            Description cluster,
+            Names names,
+            Predicate<String> exists,
+            UnaryOperator<String> content) {
+        if (!cluster.layout().etcdHasTls()) {
+            return new Credentials("", "", "");
+        }
+        if (cluster.options().etcd().user().isEmpty() || exists.test(names.certificate())) {
+            return read(names, content);
+        }
+        String authorities = content.apply(names.authorities());
+        certificates(authorities, names.authorities());
+        return new Credentials(authorities, "", "");
+    }
+
     static TlsIdentity identity(String certificate, String key, String file) {
         try {
             TlsIdentity identity =
@@ -61,7 +85,7 @@ public record Credentials(String authorities, String certificate, String key) {
         }
     }
 
-    private static List<X509Certificate> certificates(String pem, String file) {
+    static List<X509Certificate> certificates(String pem, String file) {
         try {
             List<X509Certificate> found = Pem.certificates(pem);
             if (found.isEmpty()) {
@@ -84,6 +108,24 @@ public record Credentials(String authorities, String certificate, String key) {
                         ca -> ca.getSubjectX500Principal().equals(other.getIssuerX500Principal()));
     }
 
+    /** Whether a CA of {@code kumkictl init} has signed the certificate. */
+    public boolean isGenerated() {
+        return Authority.isOwn(own());
+    }
+
+    /** Also trusts those of these CAs that {@code kumkictl init} didn't create. */
+    public Credentials trustingForeign(List<X509Certificate> others) {
+        List<X509Certificate> known = certificates(authorities, "the bundle");
+        return new Credentials(
+                authorities
+                        + Pem.text(
+                                others.stream()
+                                        .filter(ca -> !Authority.isOwn(ca) && !known.contains(ca))
+                                        .toList()),
+                certificate,
+                key);
+    }
+
     public Instant validFrom() {
         return own().getNotBefore().toInstant();
     }
@@ -93,17 +135,21 @@ public record Credentials(String authorities, String certificate, String key) {
     }
 
     Map<String, String> files(Names names) {
-        return Map.of(
-                names.authorities(),
-                authorities,
-                names.certificate(),
-                certificate,
-                names.key(),
-                key);
+        Map<String, String> files =
+                new TreeMap<>(
+                        Map.of(
+                                names.authorities(),
+                                authorities,
+                                names.certificate(),
+                                certificate,
+                                names.key(),
+                                key));
+        files.values().removeIf(String::isEmpty);
+        return files;
     }
 
     @Override
     public String toString() {
-        return own().getSubjectX500Principal().getName();
+        return certificate.isEmpty() ? "no certificate" : own().getSubjectX500Principal().getName();
     }
 }

@@ -6,6 +6,7 @@ import io.kumki.dcs.cluster.Edition;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * A cluster as {@code cluster.yml} describes it. It has no secrets, and all its values are valid.
@@ -19,13 +20,17 @@ public record Description(
      * @param backups the path of pgBackRest's repository; empty for no backups
      * @param restCertificates whether changes through the REST API need a client certificate
      * @param adoption empty if the cluster begins with an empty database
+     * @param companyCa whether PostgreSQL and the poolers have certificates from the company's CA
      */
     public record Options(
             Optional<String> backups,
             boolean restCertificates,
             boolean fastFailover,
             Defaults defaults,
-            Optional<Adoption> adoption) {
+            Optional<Adoption> adoption,
+            Volumes volumes,
+            EtcdAccount etcd,
+            boolean companyCa) {
         public Options {
             backups = backups.map(path -> Path.of(Syntax.PATH.check("backups", path)).toString());
         }
@@ -39,6 +44,11 @@ public record Description(
                     "adopt is %s, but must name one of the cluster's first machines: %s"
                             .formatted(options.adoption().get(), layout.machines()));
         }
+        if (options.etcd().user().isPresent() && layout.externalEtcd().isEmpty()) {
+            throw new CtlException(
+                    "etcd_user (--etcd-user) is %s, but the machines' own etcd has no users. Leave it out, or name your etcd with --etcd"
+                            .formatted(options.etcd().user().get()));
+        }
         if (layout.citus() && options.adoption().isPresent()) {
             throw new CtlException(
                     "a Citus cluster can't adopt a running server. Leave out --adopt and load a dump, or see \"Make an existing cluster the coordinator\" in docs/start/citus.md");
@@ -48,6 +58,25 @@ public record Description(
             throw new CtlException(
                     "the machines have groups, but the edition 0.4 has no Citus. Remove the groups");
         }
+    }
+
+    /** Whether a member or a client may use IPv6. */
+    public boolean hasIpv6() {
+        return Stream.of(layout.networks(), clients.networks(), clients.haproxy().stream().toList())
+                .flatMap(List::stream)
+                .anyMatch(Networks::isIpv6);
+    }
+
+    /** How applications name HAProxy. Many companies' CAs sign no addresses. */
+    String haproxyHost() {
+        return options.companyCa() && !clients.names().isEmpty()
+                ? clients.names().getFirst()
+                : clients.haproxyHost();
+    }
+
+    /** The files with which PostgreSQL and the poolers are verified. */
+    public Credentials.Names serverFiles() {
+        return options.companyCa() ? Credentials.Names.COMPANY : Credentials.Names.NODE;
     }
 
     public Edition edition() {
@@ -77,7 +106,10 @@ public record Description(
                 options.restCertificates(),
                 options.fastFailover(),
                 defaults,
-                adoption);
+                adoption,
+                options.volumes(),
+                options.etcd(),
+                options.companyCa());
     }
 
     public Description withClientNetworks(List<String> networks) {

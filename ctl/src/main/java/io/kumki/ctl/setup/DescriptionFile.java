@@ -36,6 +36,11 @@ public final class DescriptionFile {
                     "edition",
                     "overrides",
                     "adopt",
+                    "data_dir",
+                    "wal_dir",
+                    "etcd_user",
+                    "etcd_namespace",
+                    "company_ca",
                     "id",
                     "revision",
                     "ca_step");
@@ -108,16 +113,20 @@ public final class DescriptionFile {
                         fields.texts("client_names"),
                         fields.text("database"),
                         fields.text("role"),
-                        Optional.of("haproxy_address").filter(fields::has).map(fields::text),
-                        Optional.of("max_read_lag").filter(fields::has).map(fields::text)),
+                        fields.optionalText("haproxy_address"),
+                        fields.optionalText("max_read_lag")),
                 new Description.Options(
                         fields.textOrFalse("backups"),
                         fields.flag("rest_certificates"),
                         fields.flag("fast_failover"),
                         defaults(fields, text),
-                        fields.has("adopt")
-                                ? Optional.of(Adoption.parse("adopt", fields.text("adopt")))
-                                : Optional.empty()),
+                        fields.optionalText("adopt").map(value -> Adoption.parse("adopt", value)),
+                        new Volumes(
+                                fields.optionalText("data_dir"), fields.optionalText("wal_dir")),
+                        new EtcdAccount(
+                                fields.optionalText("etcd_user"),
+                                fields.optionalText("etcd_namespace")),
+                        fields.flag("company_ca")),
                 new Revision(fields.text("id"), fields.count("revision"), fields.count("ca_step")));
     }
 
@@ -188,7 +197,7 @@ public final class DescriptionFile {
                                 .haproxy()
                                 .map(address ->
                                         "\n# The address that HAProxy listens on:\nhaproxy_address: "
-                                                + address)
+                                                + host(address))
                                 .orElse(""))
                 .with(
                         "max_read_lag",
@@ -203,11 +212,26 @@ public final class DescriptionFile {
                 .with("backups", cluster.options().backups().orElse("false"))
                 .with("rest_certificates", cluster.options().restCertificates())
                 .with("fast_failover", cluster.options().fastFailover())
-                .with("origin", adoption(cluster.options()) + defaults)
+                .with(
+                        "origin",
+                        newerOptions(cluster.options()) + adoption(cluster.options()) + defaults)
                 .with("id", cluster.revision().id())
                 .with("revision", cluster.revision().number())
                 .with("ca_step", cluster.revision().caStep())
                 .text();
+    }
+
+    /** An earlier release refuses these keys, so they appear only where they are used. */
+    private static String newerOptions(Description.Options options) {
+        return Template.line("data_dir", options.volumes().data())
+                + Template.line("wal_dir", options.volumes().wal())
+                + Template.line("etcd_user", options.etcd().user())
+                + Template.line("etcd_namespace", options.etcd().namespace())
+                + (options.companyCa() ? "\ncompany_ca: true" : "");
+    }
+
+    private static String host(String address) {
+        return Networks.isIpv6(address) ? Template.quoted(address) : address;
     }
 
     private static String adoption(Description.Options options) {
@@ -225,7 +249,7 @@ public final class DescriptionFile {
         return "  - {name: '%s', address: %s, etcd: %s, added: %s%s%s}\n"
                 .formatted(
                         machine.name(),
-                        machine.address(),
+                        host(machine.address()),
                         machine.etcd(),
                         machine.added(),
                         group,
@@ -234,7 +258,11 @@ public final class DescriptionFile {
 
     private static String witnessLine(Machine witness) {
         return "witness: {name: '%s', address: %s, added: %s%s}\n"
-                .formatted(witness.name(), witness.address(), witness.added(), siteEntry(witness));
+                .formatted(
+                        witness.name(),
+                        host(witness.address()),
+                        witness.added(),
+                        siteEntry(witness));
     }
 
     private static String siteEntry(Machine machine) {

@@ -1,5 +1,6 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.config.HostPort;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.ToIntFunction;
@@ -19,6 +20,18 @@ public final class HaproxyFile {
             this(name, host, Machine.POSTGRES_PORT, Machine.REST_PORT, Machine.POOLER_PORT);
         }
     }
+
+    private static final String NAME_SERVERS =
+            """
+
+            # A member may get another address. While its name has none, the last one stays for HAProxy's longest time.
+            resolvers system
+                parse-resolv-conf
+                hold nx 24d
+                hold refused 24d
+                hold timeout 24d
+                hold other 24d
+            """;
 
     private HaproxyFile() {}
 
@@ -60,15 +73,15 @@ public final class HaproxyFile {
      * machine has now.
      */
     static String installed(Description cluster) {
-        String address = address(cluster, Defaults.Choice.direct_address);
+        boolean named = cluster.layout().machines().stream().anyMatch(Machine::isNamed);
         List<Target> members =
                 cluster.layout().servingClients().stream()
                         .map(machine -> new Target(machine.name(), machine.address()))
                         .toList();
         return plain(
                         members,
-                        address + ":5000 transparent",
-                        address + ":5001 transparent",
+                        bind(cluster, Defaults.Choice.direct_address, 5000),
+                        bind(cluster, Defaults.Choice.direct_address, 5001),
                         "/run/haproxy/" + cluster.name())
                 .with(
                         "heading",
@@ -81,20 +94,36 @@ public final class HaproxyFile {
                             user haproxy
                             group haproxy
                             stats socket /run/haproxy/admin.sock mode 660 level admin
-                        """)
+                        """
+                                + (named ? NAME_SERVERS : ""))
+                .with("resolver", named ? resolver(cluster) : "")
                 .with("owner", " user haproxy")
                 .with("lag", cluster.clients().maxReadLag().map(lag -> "?lag=" + lag).orElse(""))
                 .with(
                         "pooled",
-                        pooled(
-                                members,
-                                address(cluster, Defaults.Choice.pooler_address)
-                                        + ":5002 transparent"))
+                        pooled(members, bind(cluster, Defaults.Choice.pooler_address, 5002)))
                 .with("tls", tls("/etc/haproxy/ca.crt"))
                 .text();
     }
 
-    /** As {@code bind} takes it. */
+    /** Of a name with both families, HAProxy takes the one that its own machine probably has. */
+    private static String resolver(Description cluster) {
+        List<String> networks =
+                cluster.clients().networks().isEmpty()
+                        ? cluster.layout().networks()
+                        : cluster.clients().networks();
+        return " resolvers system resolve-opts allow-dup-ip init-addr libc,none resolve-prefer "
+                + (networks.stream().allMatch(Networks::isIpv6) ? "ipv6" : "ipv4");
+    }
+
+    private static String bind(Description cluster, Defaults.Choice choice, int port) {
+        String address = address(cluster, choice);
+        return address.equals("::") || (address.isEmpty() && cluster.hasIpv6())
+                ? "[::]:" + port + " v4v6 transparent"
+                : new HostPort(HostPort.bare(address), port) + " transparent";
+    }
+
+    /** Empty for all addresses. */
     private static String address(Description cluster, Defaults.Choice choice) {
         String address =
                 cluster.clients().haproxy().orElse(cluster.options().defaults().get(choice));
@@ -119,9 +148,7 @@ public final class HaproxyFile {
                         "    server "
                                 + member.name()
                                 + " "
-                                + member.host()
-                                + ":"
-                                + port.applyAsInt(member)
+                                + new HostPort(member.host(), port.applyAsInt(member))
                                 + options)
                 .collect(Collectors.joining("\n"));
     }

@@ -34,6 +34,11 @@ public record Layout(
         externalEtcd = List.copyOf(externalEtcd);
         networks.forEach(network -> Syntax.NETWORK.check("the members' network", network));
         externalEtcd.forEach(url -> Syntax.ETCD_URL.check("the external etcd", url));
+        if (externalEtcd.stream().map(url -> url.startsWith("https")).distinct().count() > 1) {
+            throw new CtlException(
+                    "the external etcd is %s, but its URLs must all have https, or all http"
+                            .formatted(externalEtcd));
+        }
         if (machines.isEmpty()) {
             throw new CtlException("a cluster needs at least one machine");
         }
@@ -44,25 +49,36 @@ public record Layout(
             throw new CtlException("give either machines with etcd: true, or external_etcd");
         }
         List<Machine> all = Stream.concat(machines.stream(), witness.stream()).toList();
-        if (all.stream().map(machine -> machine.isIn("127.0.0.0/8")).distinct().count() > 1) {
-            throw new CtlException(
-                    "other machines can't reach an address that begins with 127. Give the address in their network");
-        }
-        Set<String> seen = new HashSet<>();
-        for (Machine machine : all) {
-            if (!seen.add(machine.name()) || !seen.add(machine.address())) {
-                throw new CtlException(
-                        machine
-                                + " has the name or address of another machine. Each needs its own");
-            }
-            if (machines.contains(machine) && networks.stream().noneMatch(machine::isIn)) {
-                throw new CtlException(
-                        "%s is outside the members' networks %s, so the others would refuse it. See \"Change the networks\" in docs/tasks/machines.md"
-                                .formatted(machine, networks));
+        requireDistinct(all);
+        for (Machine machine : machines) {
+            if (!machine.isNamed()) {
+                Networks.requireInside(networks, machine);
             }
         }
         SiteLayout.requireAllOrNone(all);
         requireWholeCitus(machines);
+    }
+
+    private static void requireDistinct(List<Machine> all) {
+        if (all.stream()
+                        .map(one -> !one.isNamed() && one.lookUp().getFirst().isLoopbackAddress())
+                        .distinct()
+                        .count()
+                > 1) {
+            throw new CtlException(
+                    "other machines can't reach ::1, or an address that begins with 127. Give the address in their network");
+        }
+        Set<String> slots = new HashSet<>();
+        Set<Object> addresses = new HashSet<>();
+        for (Machine machine : all) {
+            // in the name of a member's slot, a dot and a hyphen are the same
+            if (!slots.add(machine.name().replace('.', '-'))
+                    || !addresses.add(machine.isNamed() ? machine.address() : machine.lookUp())) {
+                throw new CtlException(
+                        machine
+                                + " has the name or address of another machine. Each needs its own");
+            }
+        }
     }
 
     private static void requireUseful(
@@ -95,6 +111,11 @@ public record Layout(
                     "%1$s has no group, but each machine of a Citus cluster needs one. Write %1$s,group=N, with 0 for the coordinator"
                             .formatted(without.getFirst()));
         }
+        if (machines.stream().anyMatch(Machine::isNamed)) {
+            throw new CtlException(
+                    "Citus's nodes admit each other by address, and would stop without a name server. Give IP addresses instead of the host names in "
+                            + machines);
+        }
         if (machines.stream().allMatch(Machine::isWorker)) {
             throw new CtlException(
                     "a Citus cluster needs a coordinator. At least one machine must have group=0");
@@ -119,28 +140,21 @@ public record Layout(
                 externalEtcd.isEmpty()
                         ? EtcdPlaces.founding(witness.stream().toList(), given)
                         : List.of();
-        return new Layout(
-                withEtcdOn(servers, given),
-                witness.map(machine -> machine.withEtcd(true)),
-                List.of(),
-                networks.isEmpty()
-                        ? given.stream().map(Machine::neighbourhood).distinct().toList()
-                        : networks,
-                externalEtcd);
+        Layout layout =
+                new Layout(
+                        withEtcdOn(servers, given),
+                        witness.map(machine -> machine.withEtcd(true)),
+                        List.of(),
+                        networks.isEmpty() ? Networks.extended(networks, given) : networks,
+                        externalEtcd);
+        witness.ifPresent(Machine::lookUp);
+        given.forEach(machine -> Networks.requireInside(layout.networks(), machine));
+        return layout;
     }
 
-    /**
-     * The present networks, and one for each machine outside them. That has only the machine's
-     * address if the operator has chosen a network narrower than the default.
-     */
+    /** The present networks, and those of the machines outside them. Looks up host names. */
     public List<String> networksWith(List<Machine> others) {
-        boolean narrow = networks.stream().anyMatch(network -> network.matches(".*/(2[5-9]|3\\d)"));
-        Stream<String> added =
-                others.stream()
-                        .filter(machine -> networks.stream().noneMatch(machine::isIn))
-                        .map(machine ->
-                                narrow ? machine.address() + "/32" : machine.neighbourhood());
-        return Stream.concat(networks.stream(), added).distinct().toList();
+        return Networks.extended(networks, others);
     }
 
     /** The members and the witness. */
@@ -191,6 +205,10 @@ public record Layout(
 
     public List<Machine> etcdMachines() {
         return all().stream().filter(Machine::etcd).toList();
+    }
+
+    public boolean etcdHasTls() {
+        return etcdUrls().getFirst().startsWith("https");
     }
 
     public List<String> etcdUrls() {

@@ -1,17 +1,22 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.config.HostPort;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.cluster.IpNetwork;
 import io.kumki.dcs.cluster.Site;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * One machine of a cluster.
  *
+ * @param address an IP address without brackets, or a host name
  * @param etcd whether it runs an etcd server
  * @param added whether it joins a running cluster or Citus group, and so must never create one
  * @param group its Citus group; empty without Citus
@@ -38,7 +43,7 @@ public record Machine(
 
     public Machine {
         Syntax.MACHINE.check("a machine's name", name);
-        Syntax.ADDRESS.check("the address of " + name, address);
+        Syntax.ADDRESS_OR_NAME.check("the address of " + name, address);
     }
 
     /** Reads {@code NAME=ADDRESS}. {@code @SITE} and {@code ,group=N} may follow, in any order. */
@@ -61,7 +66,7 @@ public record Machine(
         }
         return new Machine(
                 parts[0],
-                place[0],
+                HostPort.bare(place[0]).toLowerCase(Locale.ROOT),
                 false,
                 false,
                 place.length == 2
@@ -87,21 +92,40 @@ public record Machine(
         return group.orElse(COORDINATOR) != COORDINATOR;
     }
 
+    /** Whether it has a host name instead of a fixed address. */
+    public boolean isNamed() {
+        return !Syntax.ADDRESS.matches(address);
+    }
+
+    /** {@code HOST:PORT}, with an IPv6 address in brackets. */
+    public String endpoint(int port) {
+        return new HostPort(address, port).toString();
+    }
+
     public String etcdUrl() {
-        return "https://" + address + ":" + ETCD_PORT;
+        return "https://" + endpoint(ETCD_PORT);
     }
 
     public String peerUrl() {
-        return "https://" + address + ":" + ETCD_PEER_PORT;
+        return "https://" + endpoint(ETCD_PEER_PORT);
     }
 
-    /** The network of 256 addresses around it. */
-    String neighbourhood() {
-        return address.replaceFirst("\\d+$", "0/24");
-    }
-
-    boolean isIn(String network) {
-        return IpNetwork.parse(network).orElseThrow().contains(InetAddress.ofLiteral(address));
+    /**
+     * Looks up a host name, and throws a {@link CtlException} if it is unknown. The result can be
+     * empty, because many machines give their own name a loopback address in {@code /etc/hosts}.
+     */
+    public List<InetAddress> lookUp() {
+        try {
+            return Stream.of(InetAddress.getAllByName(address))
+                    .filter(one ->
+                            !isNamed() || !(one.isLoopbackAddress() || one.isLinkLocalAddress()))
+                    .toList();
+        } catch (UnknownHostException e) {
+            throw new CtlException(
+                    "the host name %s of %s has no address here (%s). Correct the name, or this machine's name server"
+                            .formatted(address, name, e.getMessage()),
+                    e);
+        }
     }
 
     /** An installed machine is recognised by this text. It lacks the site, which may change. */

@@ -18,7 +18,10 @@ public sealed interface MachineBundle permits Bundle, WitnessBundle {
     /** The certificates and keys, by the names of their files. */
     SortedMap<String, String> tlsFiles();
 
-    /** The certificates whose dates may differ. */
+    /**
+     * The certificates whose dates may differ. A company's isn't among them, because a renewal
+     * can't replace it.
+     */
     List<Credentials> certificates();
 
     /** When the first of its certificates ends. */

@@ -27,8 +27,12 @@ public final class Passwords {
         pooler,
         rest,
         application,
-        backups
+        backups,
+        /** Optional. That of {@link EtcdAccount#user}. */
+        etcd
     }
+
+    private static final List<Use> OPTIONAL = List.of(Use.pooler, Use.etcd);
 
     /** The passwords that a renewal changes. Each names a section of the agent's file. */
     public static final List<Use> RENEWED = List.of(Use.superuser, Use.replication, Use.rewind);
@@ -53,12 +57,13 @@ public final class Passwords {
         this.renewedIn = renewedIn;
     }
 
-    static Passwords random() {
+    static Passwords random(Optional<String> ofEtcd) {
         Map<Use, String> values = new EnumMap<>(Use.class);
         for (Use use : Use.values()) {
             values.put(use, randomText());
         }
-        values.remove(Use.pooler);
+        OPTIONAL.forEach(values::remove);
+        ofEtcd.ifPresent(text -> values.put(Use.etcd, line("etcd's password", text)));
         return new Passwords(values, Map.of(), 0);
     }
 
@@ -80,20 +85,20 @@ public final class Passwords {
     private static Passwords read(YamlFields fields) {
         Map<Use, String> values = new EnumMap<>(Use.class);
         for (Use use : Use.values()) {
-            if (use != Use.pooler || fields.has(use.name())) {
-                values.put(use, line(fields, use.name()));
+            if (!OPTIONAL.contains(use) || fields.has(use.name())) {
+                values.put(use, line(use.name(), fields.text(use.name())));
             }
         }
         if (!fields.has(RENEWED_IN)) {
             return new Passwords(values, Map.of(), 0);
         }
         Map<Use, String> previous = new EnumMap<>(Use.class);
-        RENEWED.forEach(use -> previous.put(use, line(fields, PREVIOUS + use)));
+        RENEWED.forEach(
+                use -> previous.put(use, line(PREVIOUS + use, fields.text(PREVIOUS + use))));
         return new Passwords(values, previous, fields.count(RENEWED_IN));
     }
 
-    private static String line(YamlFields fields, String key) {
-        String value = fields.text(key);
+    private static String line(String key, String value) {
         if (!value.matches("[^\\p{C}\\p{Zl}\\p{Zp}]+") || !value.equals(value.strip())) {
             throw new CtlException(
                     key + " must be one line that isn't empty, without blanks at its ends");
@@ -119,7 +124,7 @@ public final class Passwords {
         return new Passwords(values, Map.of(), 0);
     }
 
-    /** For {@link Use#pooler}, use {@link #find}. */
+    /** For an optional one, use {@link #find}. */
     public String of(Use use) {
         return Objects.requireNonNull(values.get(use));
     }
@@ -157,7 +162,7 @@ public final class Passwords {
 
     String text() {
         StringBuilder more = new StringBuilder();
-        find(Use.pooler).ifPresent(value -> more.append("\npooler: " + Template.quoted(value)));
+        OPTIONAL.forEach(use -> more.append(Template.line(use.name(), find(use))));
         if (!previous.isEmpty()) {
             more.append("\n# From \"kumkictl passwords renew\". The cluster may still have these:");
             previous.forEach((use, value) ->

@@ -1,6 +1,10 @@
 package io.kumki.ctl.setup;
 
 import io.kumki.ctl.console.CtlException;
+import io.kumki.dcs.cluster.IpNetwork;
+import java.net.Inet6Address;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The forms of the values that go into generated files. None has a character with a meaning for a
@@ -11,18 +15,24 @@ public enum Syntax {
             "[a-z][a-z0-9_-]{0,49}",
             "up to 50 lower-case letters, digits, - and _, beginning with a letter"),
     MACHINE(
-            "[a-z]([a-z0-9-]{0,48}[a-z0-9])?",
-            "up to 50 lower-case letters, digits and hyphens, such as pg-1"),
-    ADDRESS(
-            "(?!0\\.|22[4-9]|2[3-5]\\d)" + Syntax.IPV4,
-            "a machine's IPv4 address, such as 10.0.0.1"),
+            "(?=.{1,63}$)[a-z]([a-z0-9-]*[a-z0-9])?(\\.[a-z0-9]([a-z0-9-]*[a-z0-9])?)*",
+            "up to 63 lower-case letters, digits, hyphens and dots, such as pg-1"),
+    ADDRESS(Syntax.UNICAST, "a machine's IP address, such as 10.0.0.1 or fd00::1"),
+    /** HAProxy doesn't complete a short name with the search domains. */
+    ADDRESS_OR_NAME(
+            Syntax.UNICAST
+                    + "|(?=.{1,253}$)([a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?\\.)+[a-z][a-z0-9-]{0,62}",
+            "a machine's IP address or full host name, such as 10.0.0.1, fd00::1 or db1.example.com"),
     NETWORK(
-            Syntax.IPV4 + "/(3[0-2]|[12]?\\d)",
-            "an IPv4 network, such as 10.0.0.0/24, or 10.0.0.7/32 for one machine"),
-    HOST(Syntax.HOST_NAME, "a host name or an IPv4 address, such as db.example.com"),
+            Syntax.IPV4 + "/(3[0-2]|[12]?\\d)|" + Syntax.IPV6 + "/(12[0-8]|1[01]\\d|[1-9]?\\d)",
+            "a network, such as 10.0.0.0/24 or fd00::/64, or 10.0.0.7/32 for one machine"),
+    HOST(
+            Syntax.HOST_NAME + "|" + Syntax.IPV6,
+            "a host name or an IP address, such as db.example.com"),
     ETCD_URL(
-            "https://" + Syntax.HOST_NAME + ":[1-9]\\d{0,4}",
-            "a URL with TLS and a port, such as https://10.0.0.7:2379"),
+            "https?://(" + Syntax.HOST_NAME + "|\\[" + Syntax.IPV6 + "]):[1-9]\\d{0,4}",
+            "a URL with a port, such as https://10.0.0.7:2379 or https://[fd00::7]:2379"),
+    ETCD_USER("[\\w.@+-]{1,255}", "a name of letters, digits and . _ - + @"),
     PATH(
             "(/(?!\\.\\.?(/|$))[\\w.@+-]{1,255}){1,40}/?",
             "an absolute path of letters, digits and . _ - + @"),
@@ -36,6 +46,12 @@ public enum Syntax {
 
     private static final String OCTET = "(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
     private static final String IPV4 = OCTET + "(\\." + OCTET + "){3}";
+    private static final String IPV6 = "(?<ipv6>[0-9A-Fa-f]{0,4}(:[0-9A-Fa-f]{0,4}){2,8})";
+
+    /** No address for all, for a group, or for one link. */
+    private static final String UNICAST =
+            "(?!0\\.|22[4-9]|2[3-5]\\d)" + IPV4 + "|(?![0:]+$|(?i:ff\\w\\w|fe[89ab]\\w):)" + IPV6;
+
     private static final String HOST_NAME =
             "[A-Za-z0-9][A-Za-z0-9-]{0,62}(\\.[A-Za-z0-9][A-Za-z0-9-]{0,62}){0,20}";
 
@@ -48,7 +64,18 @@ public enum Syntax {
     }
 
     boolean matches(String value) {
-        return value.matches(pattern);
+        Matcher match = Pattern.compile(pattern).matcher(value);
+        return match.matches()
+                && (!pattern.contains(IPV6)
+                        || match.group("ipv6") == null
+                        || isIpv6(match.group("ipv6")));
+    }
+
+    /** Java reads {@code ::ffff:a00:1} as an IPv4 address, but PostgreSQL doesn't. */
+    private static boolean isIpv6(String text) {
+        return IpNetwork.parse(text + "/0")
+                .filter(network -> network.address() instanceof Inet6Address)
+                .isPresent();
     }
 
     /** Returns the value, or throws a {@link CtlException} that says what is allowed. */

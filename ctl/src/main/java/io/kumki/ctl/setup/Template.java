@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,6 +50,11 @@ public final class Template {
     /** A literal for both YAML and SQL. */
     public static String quoted(String text) {
         return "'" + text.replace("'", "''") + "'";
+    }
+
+    /** A line break and a YAML entry, or nothing without a value. */
+    public static String line(String key, Optional<String> value) {
+        return value.map(text -> "\n" + key + ": " + quoted(text)).orElse("");
     }
 
     /** A YAML list in one line. */

@@ -63,6 +63,10 @@ final class YamlFields {
         throw new CtlException(key + " must be a text. Put it in quotes");
     }
 
+    Optional<String> optionalText(String key) {
+        return Optional.of(key).filter(this::has).map(this::text);
+    }
+
     /** A text, or what YAML has read as a number. */
     String word(String key) {
         return required(key).toString();

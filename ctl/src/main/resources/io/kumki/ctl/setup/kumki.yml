@@ -1,19 +1,16 @@
 # Written by "kumkictl install", which keeps your edits. Apply them with "systemctl reload kumki".
 # /usr/share/doc/kumki/docs/reference/settings.md explains all keys.
 scope: '{{cluster}}'
-name: '{{name}}'{{site}}{{citus}}
+name: '{{name}}'{{namespace}}{{site}}{{citus}}
 
 # A client that can write to etcd controls the cluster. So etcd has a CA of its own.
 etcd3:
 {{etcd_hosts}}
-  protocol: https
-  cacert: {{tls}}/etcd-ca.crt
-  cert: {{tls}}/etcd.crt
-  key: {{tls}}/etcd.key
+{{etcd_login}}
 
 restapi:
   listen: 0.0.0.0:8008
-  connect_address: {{address}}:8008
+  connect_address: {{rest_address}}
   cafile: {{tls}}/ca.crt
   certfile: {{tls}}/node.crt
   keyfile: {{tls}}/node.key
@@ -30,37 +27,37 @@ ctl:
   keyfile: {{tls}}/node.key
 
 postgresql:
-  listen: 0.0.0.0:5432
-  connect_address: {{address}}:5432
+{{server_listen}}
+  connect_address: {{server_address}}
   data_dir: {{data_dir}}
-  bin_dir: {{bin_dir}}
+  bin_dir: {{bin_dir}}{{wal_dir}}
   parameters:
     password_encryption: scram-sha-256
     ssl: on
-    ssl_cert_file: {{tls}}/node.crt
-    ssl_key_file: {{tls}}/node.key{{citus_tls}}
+    ssl_cert_file: {{server_certificate}}
+    ssl_key_file: {{server_key}}{{citus_tls}}
   authentication:
     superuser:
       username: postgres
       password: {{superuser_password}}
       sslmode: verify-full
-      sslrootcert: {{tls}}/ca.crt
+      sslrootcert: {{server_root}}
     replication:
       username: replicator
       password: {{replication_password}}
       sslmode: verify-full
-      sslrootcert: {{tls}}/ca.crt
+      sslrootcert: {{server_root}}
     rewind:
       username: rewinder
       password: {{rewind_password}}
       sslmode: verify-full
-      sslrootcert: {{tls}}/ca.crt
+      sslrootcert: {{server_root}}
 {{server}}
 
 # Most drivers need PgBouncer 1.22 or newer. Keep this section the same on all members.
 pgbouncer:
   enabled: {{pooler}}
-  listen: 0.0.0.0:6432
+{{pooler_listen}}
   auth_password: {{pooler_password}}
 
 # /etc/pgbackrest.conf names the repository. Keep this section the same on all members.

@@ -9,9 +9,11 @@ import io.kumki.ctl.install.machine.LocalSoftware;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.EtcdAccount;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
+import io.kumki.ctl.setup.Volumes;
 import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -137,7 +139,10 @@ class CitusInstallationTest {
                         false,
                         false,
                         new Defaults(Edition.NEWEST),
-                        Optional.empty()),
+                        Optional.empty(),
+                        new Volumes(Optional.empty(), Optional.empty()),
+                        new EtcdAccount(Optional.empty(), Optional.empty()),
+                        false),
                 Revision.first());
     }
 }

@@ -51,10 +51,10 @@ class BundleTest {
                     """
                     cluster.yml | name: 'shop' | name: 'shop;true' | the cluster's name
                     cluster.yml | 'pg-2' | "pg-2\\nDAEMON_ARGS=x" | a machine's name
-                    cluster.yml | 10.0.0.2 | $(true) | IPv4 address
+                    cluster.yml | 10.0.0.2 | $(true) | IP address
                     cluster.yml | 'app' | 'app" superuser --' | the role
                     cluster.yml | /mnt/backups | /mnt/../etc | absolute path
-                    cluster.yml | 10.0.1.0/24 | 10.0.1.0/24 trust | IPv4 network
+                    cluster.yml | 10.0.1.0/24 | 10.0.1.0/24 trust | a network
                     passwords.yml | backups: .* | backups: "x\\ncmd=true" | one line
                     storage.conf | ^ | repo1-host-cmd=true | storage option
                     storage.conf | ^ | repo1-s3-process-cmd=true | storage option

@@ -163,16 +163,16 @@ class ClusterDirectoryTest {
                     ../up a=10.0.0.1 --no-backups | the cluster's name is '../up'
                     shop a$(id)=10.0.0.1 --no-backups | a machine's name
                     shop 10.0.0.1 --no-backups | NAME=ADDRESS
-                    shop a=10.0.0.256 --no-backups | IPv4 address
+                    shop a=10.0.0.256 --no-backups | IP address
                     shop a=10.0.0.1 b=10.0.0.1 --no-backups | of another machine
                     shop a=127.0.1.1 b=10.0.0.1 --no-backups | begins with 127
                     shop a=10.0.0.1 | --no-backups
                     shop a=10.0.0.1 --backups s3://bucket | absolute path
-                    shop a=10.0.0.1 --no-backups --clients 10.0.0.0/33 | IPv4 network
+                    shop a=10.0.0.1 --no-backups --clients 10.0.0.0/33 | a network
                     shop a=10.0.0.200 --no-backups --members-network 10.0.0.0/25 | outside
                     shop a=10.0.0.1 --no-backups --role replicator | reserved
                     postgres a=10.0.0.1 --no-backups | --database
-                    shop a=10.0.0.1 --no-backups --etcd http://etcd:2379 | with TLS
+                    shop a=10.0.0.1 --no-backups --etcd etcd:2379 | a URL with a port
                     shop a=10.0.0.1 --no-backups --etcd https://etcd:2379 | together
                     """)
     void aWrongInitWritesNothing(String words, String message) throws Exception {

@@ -88,7 +88,7 @@ class SiteLayoutTest {
                     a=1@x b=2@y --witness w=3 | missing for w
                     a=1@east b=2@East | differ only in case
                     a=1@dc1 b=2@dc-1 | differ only in case or separators
-                    a=fd00::1@x | 'fd00::1', but must be a machine's IPv4 address
+                    a=fd00::g@x | 'fd00::g', but must be a machine's IP address
                     a=1 --witness w=3 | needs two other machines
                     a=1 b=2 --witness a=3 | name or address of another machine
                     a=1 b=2 --witness w=3,group=1 | serves all groups

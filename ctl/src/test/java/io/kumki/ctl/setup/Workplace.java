@@ -11,15 +11,21 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Clock;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.stream.Stream;
 
 /** An operator's directory and one machine's root directory, with the real commands. */
-record Workplace(Path home) {
+record Workplace(Path home, Optional<Clock> clock) {
+
+    Workplace(Path home) {
+        this(home, Optional.empty());
+    }
 
     static final String MACHINES = "pg-1=10.0.0.1 pg-2=10.0.0.2 pg-3=10.0.0.3";
 
@@ -40,7 +46,7 @@ record Workplace(Path home) {
     }
 
     Result run(String words) {
-        return kumkictl(words + " --directory " + directory());
+        return kumkictl(clock, words + " --directory " + directory());
     }
 
     void succeed(String words) {
@@ -62,6 +68,7 @@ record Workplace(Path home) {
 
     Result install(Path bundle, String options) {
         return kumkictl(
+                clock,
                 "install %s --root %s --bin-dir /pg/bin --data-dir /data --pooler %s"
                         .formatted(bundle, installed(""), options));
     }
@@ -115,10 +122,15 @@ record Workplace(Path home) {
     }
 
     static Result kumkictl(String words) {
-        return new CommandLineUnderTest(
-                        (_, _, _, _) -> {
-                            throw new AssertionError("no etcd is needed");
-                        })
-                .run(words.strip().split(" ", -1));
+        return kumkictl(Optional.empty(), words);
+    }
+
+    private static Result kumkictl(Optional<Clock> clock, String words) {
+        CommandLineUnderTest line =
+                new CommandLineUnderTest((_, _, _, _) -> {
+                    throw new AssertionError("no etcd is needed");
+                });
+        clock.ifPresent(own -> line.clock = own);
+        return line.run(words.strip().split(" ", -1));
     }
 }

@@ -18,7 +18,7 @@ import javax.naming.directory.InitialDirContext;
  * hand out serialized objects; DNS has only texts.
  */
 @SuppressWarnings({"BanJNDI", "JdkObsolete"})
-final class ServiceRecords {
+public final class ServiceRecords {
 
     /** In Patroni's order. The first service that has records is used. */
     private static final List<String> CLIENT_SERVICES =
@@ -38,6 +38,24 @@ final class ServiceRecords {
 
     private ServiceRecords() {}
 
+    /** Returns if DNS has this full name. Unlike a usual lookup, it ignores {@code /etc/hosts}. */
+    public static void requireKnown(String host) throws NamingException {
+        DirContext dns = nameServer();
+        try {
+            dns.getAttributes(host + ".", new String[] {"A"});
+        } finally {
+            dns.close();
+        }
+    }
+
+    private static DirContext nameServer() throws NamingException {
+        Hashtable<String, String> settings = new Hashtable<>(); // JNDI requires this type
+        settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
+        settings.put("com.sun.jndi.dns.timeout.initial", "1000");
+        settings.put("com.sun.jndi.dns.timeout.retries", "2");
+        return new InitialDirContext(settings);
+    }
+
     /**
      * Asks the system's name servers, which may take seconds.
      *
@@ -45,11 +63,7 @@ final class ServiceRecords {
      * @throws NamingException if there is no record or no answer; the message says what to do
      */
     static List<URI> find(Srv srv) throws NamingException {
-        Hashtable<String, String> settings = new Hashtable<>(); // JNDI requires this type
-        settings.put(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.dns.DnsContextFactory");
-        settings.put("com.sun.jndi.dns.timeout.initial", "1000");
-        settings.put("com.sun.jndi.dns.timeout.retries", "2");
-        DirContext dns = new InitialDirContext(settings);
+        DirContext dns = nameServer();
         try {
             for (String service : CLIENT_SERVICES) {
                 List<Target> targets = targets(dns, srv.record(service));

@@ -39,6 +39,8 @@ final class PoolerDriver {
     private static final Duration RESTART_PAUSE = Duration.ofSeconds(1);
     private static final Duration DRAIN_STEP = Duration.ofMillis(3);
 
+    private static final String TLS_MODE = "server_tls_sslmode";
+
     /** Between passes after a change, so that a refused login soon gets its pause. */
     private static final Duration CLOSE_WATCH = Duration.ofSeconds(1);
 
@@ -81,6 +83,7 @@ final class PoolerDriver {
     private final Problems problems;
     private final PoolerProcess process;
     private final DumpWatch dumps;
+    private final NameWatch names;
     private final Background thread =
             new Background(
                     Executors.newSingleThreadExecutor(
@@ -118,6 +121,7 @@ final class PoolerDriver {
         this.directory = directory;
         this.topic = topic;
         this.clock = clock;
+        this.names = new NameWatch(clock, () -> goal.flatMap(Goal::target), this::pass);
         this.problems = problems;
         this.dumps = new DumpWatch(topic, problems);
         this.process = processes.apply(directory, () -> clock.execute(this::pass));
@@ -205,6 +209,7 @@ final class PoolerDriver {
     private Seen passed(Seen result) {
         seen = result;
         passing = false;
+        names.ensureWatching();
         if (limits.unsettled() && !watchDue) {
             watchDue = true;
             clock.schedule(
@@ -251,11 +256,11 @@ final class PoolerDriver {
         if (!ensureRunning(wanted)) {
             return Seen.DOWN;
         }
-        Loaded files = new Loaded(wanted.target(), wanted.database(), wanted.revision());
+        Loaded files = new Loaded(reachable(wanted), wanted.database(), wanted.revision());
         boolean held = wanted.heldUntilNanos() != 0;
         boolean renew = !held && !generation.equals(wanted.route().generation());
         if (renew || !files.equals(loaded)) {
-            reload(wanted);
+            reload(wanted, files.target());
             loaded = files;
         }
         AdminConsole admin = console(wanted);
@@ -341,17 +346,35 @@ final class PoolerDriver {
         mayStart.pause(RESTART_PAUSE);
         Files.createDirectories(directory);
         AtomicFiles.replace(process.ini(), ini, AtomicFiles.Access.OWNER);
-        writeTarget(wanted.target().get(), wanted.database());
+        writeTarget(wanted, wanted.target().get());
         process.start(wanted.settings().program(), wanted.listen());
         mayStart = Deadline.in(RESTART_PAUSE);
         problems.attempt("timer", () -> process.setTimer(0, wanted.endNanos()));
         return true;
     }
 
-    private void writeTarget(Target target, String database) throws IOException {
+    /** An operator who has chosen PgBouncer's {@code server_tls_sslmode} keeps the name. */
+    private Optional<Target> reachable(Goal wanted) {
+        return wanted.settings().parameters().containsKey(TLS_MODE)
+                ? wanted.target()
+                : wanted.target().map(names::reachable);
+    }
+
+    /**
+     * PgBouncer can't verify a name while it connects to an address, so only the CA counts then.
+     */
+    private void writeTarget(Goal wanted, Target target) throws IOException {
+        boolean withoutName =
+                !wanted.target().equals(Optional.of(target))
+                        && Files.readString(directory.resolveSibling(SharedFiles.SETTINGS))
+                                .contains(TLS_MODE + " = verify-full");
         Path file = directory.resolve("target.ini");
         moved |= Files.exists(file) && !Files.readString(file).startsWith(target.heading());
-        AtomicFiles.replace(file, target.databases(database), AtomicFiles.Access.OWNER);
+        AtomicFiles.replace(
+                file,
+                target.databases(wanted.database())
+                        + (withoutName ? "[pgbouncer]\n" + TLS_MODE + " = verify-ca\n" : ""),
+                AtomicFiles.Access.OWNER);
     }
 
     private AdminConsole console(Goal wanted) throws IOException {
@@ -390,9 +413,10 @@ final class PoolerDriver {
                 .isEmpty();
     }
 
-    private void reload(Goal wanted) throws IOException, InterruptedException {
-        if (wanted.target().isPresent()) {
-            writeTarget(wanted.target().get(), wanted.database());
+    private void reload(Goal wanted, Optional<Target> target)
+            throws IOException, InterruptedException {
+        if (target.isPresent()) {
+            writeTarget(wanted, target.get());
         }
         if (!moved) {
             pauseLogins(wanted);
@@ -410,9 +434,7 @@ final class PoolerDriver {
                             database.getOrDefault("host", ""),
                             Integer.parseInt(database.getOrDefault("port", "0")));
             if (!name.equals("pgbouncer")
-                    && wanted.target()
-                            .filter(target -> !target.address().equals(address))
-                            .isPresent()) {
+                    && target.filter(one -> !one.address().equals(address)).isPresent()) {
                 throw new IOException(
                         "PgBouncer still leads to "
                                 + address

@@ -225,7 +225,7 @@ final class UpgradeCheck {
         Path schema = shelf.shelf().resolve("schema.sql");
         PgConnections.Target local = server.server();
         String address =
-                ConnInfo.to(local.hosts(), local.port(), local.database(), config.superuser())
+                ConnInfo.to(local.hosts(), local.port(), local.database(), local.credentials())
                         .forMajor(old.major())
                         .text();
         try (PgPass.Temporary passwords =

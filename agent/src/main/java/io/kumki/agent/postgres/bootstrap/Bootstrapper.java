@@ -340,7 +340,11 @@ public final class Bootstrapper {
         PostgresConfig config = installation.config();
         LocalAddress at = LocalAddress.ofSuperuser(config);
         String conninfo =
-                ConnInfo.to(at.host(), at.port(), config.listen().database(), config.superuser())
+                ConnInfo.to(
+                                at.host(),
+                                at.port(),
+                                config.listen().database(),
+                                config.superuser().at(at.host()))
                         .forMajor(installation.major())
                         .text();
         List<String> words = new ArrayList<>(ShellWords.split(bootstrap.postBootstrap().get()));

@@ -108,7 +108,7 @@ public final class PgConnections {
 
         private static Target local(
                 PostgresConfig config, LocalAddress at, Credentials role, String purpose) {
-            return of(config, at.host(), at.port(), role, purpose);
+            return of(config, at.host(), at.port(), role.at(at.host()), purpose);
         }
 
         public Target to(String otherDatabase) {

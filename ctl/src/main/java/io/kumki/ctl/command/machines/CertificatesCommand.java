@@ -2,24 +2,30 @@ package io.kumki.ctl.command.machines;
 
 import io.kumki.ctl.command.base.CtlCommand;
 import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
 
 /** The commands that write new certificates. They need no running cluster. */
 @Command(
         name = "certificates",
-        description = "Renew or issue certificates, or replace their CAs.",
+        description = "Renew, import or issue certificates, or replace their CAs.",
         subcommands = {
             CertificatesCommand.Renew.class,
             CertificatesCommand.ReplaceCa.class,
+            CertificatesCommand.Import.class,
             IssueCommand.class
         })
 public final class CertificatesCommand extends CtlCommand {
     @Override
     public Integer call() {
-        throw wrongUsage("Missing command: renew, replace-ca or issue.");
+        throw wrongUsage("Missing command: renew, replace-ca, import or issue.");
     }
 
     @Command(
@@ -30,6 +36,33 @@ public final class CertificatesCommand extends CtlCommand {
         @Override
         protected void run() throws IOException {
             update(UnaryOperator.identity());
+            print(INSTALL);
+        }
+    }
+
+    @Command(
+            name = "import",
+            description = "Write bundles with certificates that your company's CA has signed.")
+    static final class Import extends SetupCommand.Change {
+        @Parameters(
+                paramLabel = "FILE",
+                description =
+                        "the certificates, the intermediate CAs, and any keys that you have made yourself")
+        private List<Path> files = new ArrayList<>();
+
+        @Option(
+                names = "--company-ca",
+                paramLabel = "FILE",
+                description = "trust these roots instead of the present ones")
+        private @Nullable Path root;
+
+        @Override
+        protected void run() throws IOException {
+            if (files.isEmpty() && root == null) {
+                throw wrongUsage("Name the files that your CA has signed.");
+            }
+            write((directory, now) ->
+                    directory.importCertificates(files, Optional.ofNullable(root), now));
             print(INSTALL);
         }
     }

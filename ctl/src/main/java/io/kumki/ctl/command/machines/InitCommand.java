@@ -9,11 +9,13 @@ import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.EtcdAccount;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Syntax;
+import io.kumki.ctl.setup.Volumes;
 import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -29,7 +31,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Writes the operator's directory for a new cluster. It needs no network. */
+/**
+ * Writes the operator's directory for a new cluster. It needs the network only to look up host
+ * names.
+ */
 @Command(
         name = "init",
         sortOptions = false,
@@ -47,7 +52,7 @@ public final class InitCommand extends SetupCommand {
             arity = "1..*",
             paramLabel = "NAME=ADDRESS",
             description =
-                    "the machines, such as pg-1=10.0.0.1. Three of them run etcd. With zones or data centres, write pg-1=10.0.0.1@SITE. For Citus, give each its group, such as pg-1=10.0.0.1,group=0 for the coordinator")
+                    "the machines, such as pg-1=10.0.0.1, pg-1=fd00::1 or pg-1=db1.example.com. Three of them run etcd. With zones or data centres, write pg-1=10.0.0.1@SITE. For Citus, give each its group, such as pg-1=10.0.0.1,group=0 for the coordinator")
     private List<String> machines = new ArrayList<>();
 
     @Option(
@@ -90,7 +95,7 @@ public final class InitCommand extends SetupCommand {
             paramLabel = "NETWORK",
             split = ",",
             description =
-                    "from where the cluster's own roles may log in (default: the /24 around each machine)")
+                    "from where the cluster's own roles may log in (default: the /24 or /64 around each machine)")
     private List<String> networks = new ArrayList<>();
 
     @Option(
@@ -135,6 +140,25 @@ public final class InitCommand extends SetupCommand {
     private @Nullable String adopt;
 
     @Option(
+            names = "--data-dir",
+            paramLabel = "DIR",
+            description = "where each member keeps its data, such as /srv/data/shop")
+    private @Nullable String dataDir;
+
+    @Option(
+            names = "--wal-dir",
+            paramLabel = "DIR",
+            description = "where each member keeps its WAL (default: with the data)")
+    private @Nullable String walDir;
+
+    @Option(
+            names = "--company-ca",
+            paramLabel = "FILE",
+            description =
+                    "the root of your CA, which then signs the certificates of PostgreSQL and the poolers")
+    private @Nullable Path companyCa;
+
+    @Option(
             names = "--rest-certificates",
             description =
                     "changes through the REST API also need a client certificate, which disables the dashboard's buttons")
@@ -164,6 +188,24 @@ public final class InitCommand extends SetupCommand {
 
     @Option(names = "--etcd-key", paramLabel = "FILE", description = "that certificate's key")
     private @Nullable String etcdKey;
+
+    @Option(
+            names = "--etcd-user",
+            paramLabel = "NAME",
+            description = "the members' user in that etcd")
+    private @Nullable String etcdUser;
+
+    @Option(
+            names = "--etcd-password-file",
+            paramLabel = "FILE",
+            description = "has that user's password")
+    private @Nullable Path etcdPassword;
+
+    @Option(
+            names = "--etcd-namespace",
+            paramLabel = "PREFIX",
+            description = "how the cluster's keys begin (default: /service/)")
+    private @Nullable String etcdNamespace;
 
     @Option(
             names = "--directory",
@@ -206,7 +248,13 @@ public final class InitCommand extends SetupCommand {
                                 fastFailover,
                                 Defaults.ofNewCluster(chosen, applications),
                                 Optional.ofNullable(adopt)
-                                        .map(text -> Adoption.parse("--adopt", text))),
+                                        .map(text -> Adoption.parse("--adopt", text)),
+                                new Volumes(
+                                        Optional.ofNullable(dataDir), Optional.ofNullable(walDir)),
+                                new EtcdAccount(
+                                        Optional.ofNullable(etcdUser),
+                                        Optional.ofNullable(etcdNamespace)),
+                                companyCa != null),
                         Revision.first());
         StorageOptions options =
                 storage == null
@@ -221,7 +269,20 @@ public final class InitCommand extends SetupCommand {
                 new ClusterDirectory(Objects.requireNonNullElse(path, Path.of(name)));
         printBundles(
                 directory,
-                directory.create(cluster, options, externalEtcd(), session().clock().instant()));
+                directory.create(
+                        cluster,
+                        new ClusterDirectory.Given(
+                                options,
+                                externalEtcd(cluster),
+                                Optional.ofNullable(etcdPassword)
+                                        .map(file -> Disk.read(file).stripTrailing()),
+                                Optional.ofNullable(companyCa)),
+                        session().clock().instant()));
+        if (!layout.etcdHasTls()) {
+            console()
+                    .printError(
+                            "Warning: etcd's URLs have no TLS. Any machine that can read or change that traffic can control the cluster.");
+        }
         for (int group : groupsWithoutStandby(layout)) {
             console()
                     .printError(
@@ -287,16 +348,31 @@ public final class InitCommand extends SetupCommand {
                 .toList();
     }
 
-    private Optional<Credentials> externalEtcd() {
-        if (etcd.isEmpty() && etcdCa == null && etcdCertificate == null && etcdKey == null) {
+    private Optional<Credentials> externalEtcd(Description cluster) {
+        if ((etcdUser == null) != (etcdPassword == null)) {
+            throw wrongUsage("Give --etcd-user and --etcd-password-file together.");
+        }
+        if (etcd.isEmpty() || !cluster.layout().etcdHasTls()) {
+            if (etcdCa != null || etcdCertificate != null || etcdKey != null) {
+                throw wrongUsage(
+                        "--etcd-cacert, --etcd-cert and --etcd-key need --etcd with https.");
+            }
             return Optional.empty();
         }
-        if (etcd.isEmpty() || etcdCa == null || etcdCertificate == null || etcdKey == null) {
-            throw wrongUsage("Give --etcd, --etcd-cacert, --etcd-cert and --etcd-key together.");
+        if (etcdCa == null
+                || (etcdCertificate == null) != (etcdKey == null)
+                || (etcdKey == null && etcdUser == null)) {
+            throw wrongUsage(
+                    "With https, give --etcd-cacert. Also give --etcd-cert and --etcd-key together, or --etcd-user, or all three.");
         }
         return Optional.of(
-                Credentials.read(
-                        new Credentials.Names(etcdCa, etcdCertificate, etcdKey),
+                Credentials.ofEtcd(
+                        cluster,
+                        new Credentials.Names(
+                                etcdCa,
+                                Objects.toString(etcdCertificate, ""),
+                                Objects.toString(etcdKey, "")),
+                        file -> !file.isEmpty(),
                         file -> Disk.read(Path.of(file))));
     }
 }

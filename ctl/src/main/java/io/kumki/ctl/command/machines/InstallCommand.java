@@ -7,6 +7,7 @@ import io.kumki.ctl.install.machine.InstallRequest;
 import io.kumki.ctl.install.machine.InstalledFiles;
 import io.kumki.ctl.install.machine.MachineChecks;
 import io.kumki.ctl.install.machine.MachineNetwork;
+import io.kumki.ctl.install.update.ForeignCertificates;
 import io.kumki.ctl.setup.BundleFile;
 import io.kumki.ctl.setup.MachineBundle;
 import java.io.IOException;
@@ -78,7 +79,8 @@ public final class InstallCommand extends SetupCommand {
     @Option(
             names = "--data-dir",
             paramLabel = "DIR",
-            description = "default: /var/lib/postgresql/VERSION/CLUSTER")
+            description =
+                    "default: data_dir in cluster.yml, else VERSION/CLUSTER in the home of postgres")
     private @Nullable String dataDir;
 
     @Option(
@@ -103,6 +105,11 @@ public final class InstallCommand extends SetupCommand {
             names = "--ignore-others",
             description = "change the CAs even if other machines are down or not ready")
     private boolean ignoreOthers;
+
+    @Option(
+            names = "--replace-certificates",
+            description = "also replace certificates that you have put on this machine yourself")
+    private boolean replaceCertificates;
 
     @Option(
             names = "--root",
@@ -146,10 +153,16 @@ public final class InstallCommand extends SetupCommand {
     }
 
     private void install(MachineBundle bundle) throws IOException {
+        InstalledFiles target =
+                root == null
+                        ? InstalledFiles.HERE
+                        : new InstalledFiles(root.toAbsolutePath().normalize());
         Installation installer =
                 Installation.of(
                         session(),
-                        bundle,
+                        replaceCertificates
+                                ? bundle
+                                : new ForeignCertificates(target, session()).keptIn(bundle),
                         new InstallRequest(
                                 Optional.ofNullable(binDir),
                                 Optional.ofNullable(dataDir),
@@ -164,7 +177,7 @@ public final class InstallCommand extends SetupCommand {
         } else if (check) {
             installer.checkOnly();
         } else {
-            MachineNetwork.requireAddress(bundle.machine());
+            MachineNetwork.requireAddress(bundle);
             MachineChecks.requireSystemd();
             try {
                 installer.install(consents(), limit);

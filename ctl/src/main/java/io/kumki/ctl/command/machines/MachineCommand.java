@@ -84,6 +84,7 @@ public final class MachineCommand extends CtlCommand {
         @Override
         protected void run() throws IOException {
             Machine machine = Machine.parse(given);
+            machine.lookUp();
             Relocation change = relocate(layout -> changed(layout, machine));
             print(numbered(witness ? witnessSteps(change) : steps(change, machine)));
             if (replaces != null) {

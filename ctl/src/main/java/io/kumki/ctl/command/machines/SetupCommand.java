@@ -4,6 +4,8 @@ import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.ClusterDirectory;
+import io.kumki.ctl.setup.CompanyCertificates;
+import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.DeployScript;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
@@ -13,6 +15,7 @@ import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.SiteLayout;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -50,11 +53,17 @@ abstract class SetupCommand extends CtlCommand {
                                 first.validUntil()));
         Layout layout = first.cluster().layout();
         for (Machine machine : layout.all()) {
-            print("  " + directory.bundleFile(machine) + "  for " + purpose(machine, layout));
+            if (Files.exists(directory.bundleFile(machine))) {
+                print("  " + directory.bundleFile(machine) + "  for " + purpose(machine, layout));
+            }
         }
         Path deploy = directory.path().resolve(DeployScript.NAME);
         if (DeployScript.isGenerated(deploy)) {
             print("  " + deploy + "  installs them all over SSH, in the right order");
+        }
+        if (first.cluster().options().companyCa()) {
+            bundles.forEach(bundle -> printCompanyCertificate(directory, bundle));
+            print("After your CA has signed a request, run: kumkictl certificates import FILE...");
         }
         HaproxyFile.openPorts(first.cluster()).ifPresent(this::print);
         if (ClusterDirectory.limitedByCa(first)) {
@@ -68,6 +77,27 @@ abstract class SetupCommand extends CtlCommand {
                             "Warning: only one machine runs etcd, so its failure stops all writes. A production cluster needs three machines, one of which may be a --witness.");
         }
         SiteLayout.warnings(layout).forEach(warning -> console().printError("Warning: " + warning));
+    }
+
+    private void printCompanyCertificate(ClusterDirectory directory, Bundle bundle) {
+        String name = bundle.machine().name();
+        Path request = directory.company().request(bundle.machine());
+        if (bundle.company().isEmpty()) {
+            print("%s gets its bundle when your CA has signed %s.".formatted(name, request));
+            return;
+        }
+        Credentials own = bundle.company().get();
+        print(
+                "Your CA's certificate for %s ends at %s. The next request is %s."
+                        .formatted(name, own.validUntil(), request));
+        List<String> lacking =
+                CompanyCertificates.lacking(bundle.cluster(), bundle.machine(), own.own());
+        if (!lacking.isEmpty()) {
+            console()
+                    .printError(
+                            "Warning: that certificate lacks %s, so clients can't connect under that name yet."
+                                    .formatted(lacking));
+        }
     }
 
     private static String purpose(Machine machine, Layout layout) {

@@ -3,6 +3,7 @@ package io.kumki.ctl.install.machine;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.Networks;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
@@ -34,7 +35,7 @@ final class CitusRules {
                 cluster,
                 group.getAsInt() == Machine.COORDINATOR
                         ? Stream.concat(
-                                Stream.of(ClusterAccessRules.LOOPBACK),
+                                ClusterAccessRules.loopback(cluster),
                                 workers(cluster.layout().machines()))
                         : ClusterAccessRules.ownNetworks(cluster).stream());
     }
@@ -52,7 +53,9 @@ final class CitusRules {
     }
 
     private static Stream<String> workers(List<Machine> machines) {
-        return machines.stream().filter(Machine::isWorker).map(worker -> worker.address() + "/32");
+        return machines.stream()
+                .filter(Machine::isWorker)
+                .map(worker -> Networks.only(worker.address()));
     }
 
     private static List<String> admitting(Description cluster, Stream<String> networks) {

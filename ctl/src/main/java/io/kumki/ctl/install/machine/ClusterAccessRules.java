@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 /** The lines of {@code pg_hba.conf} that follow from a cluster's description. */
 public final class ClusterAccessRules {
 
-    static final String LOOPBACK = "127.0.0.1/32";
+    private static final String LOOPBACK = "127.0.0.1/32";
     private static final String FIRST = admit(LOOPBACK);
     private static final String REJECT =
             "host all " + String.join(",", Clients.CLUSTER_ROLES) + " all reject";
@@ -165,6 +165,10 @@ public final class ClusterAccessRules {
     }
 
     public static List<String> ownNetworks(Description cluster) {
-        return Stream.concat(Stream.of(LOOPBACK), cluster.layout().networks().stream()).toList();
+        return Stream.concat(loopback(cluster), cluster.layout().networks().stream()).toList();
+    }
+
+    static Stream<String> loopback(Description cluster) {
+        return cluster.hasIpv6() ? Stream.of(LOOPBACK, "::1/128") : Stream.of(LOOPBACK);
     }
 }

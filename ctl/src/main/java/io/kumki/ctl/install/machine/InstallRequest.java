@@ -5,6 +5,7 @@ import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Syntax;
+import io.kumki.ctl.setup.Volumes;
 import java.util.Optional;
 
 /**
@@ -68,6 +69,17 @@ public record InstallRequest(
                     "%s is a Citus worker, and only the coordinator's machines run a pooler. Leave out --pooler"
                             .formatted(machine.name()));
         }
+    }
+
+    public InstallRequest withDataDir(Optional<String> directory) {
+        return new InstallRequest(
+                binDir, directory, pooler, occasion, time, restorePoint, timeline);
+    }
+
+    /** Without {@code --data-dir}, a new machine takes the place that the description records. */
+    public InstallRequest placed(Description cluster) {
+        Volumes recorded = cluster.options().volumes();
+        return withDataDir(new Volumes(dataDir.or(recorded::data), recorded.wal()).data());
     }
 
     /** In a recovery all machines begin together, also those that were added later. */

@@ -139,10 +139,20 @@ public record InstalledFiles(Path root) {
         return Files.exists(at(DESCRIPTION));
     }
 
+    /** Whether that installation was of this bundle's machine. */
+    public boolean isRecordedAs(MachineBundle bundle) {
+        return hasRecord()
+                && recorded().revision().id().equals(bundle.cluster().revision().id())
+                && text(MACHINE).strip().equals(bundle.machine().toString());
+    }
+
     /** Refuses a machine with data or settings of its own. */
     public void requireUnused(MachineFiles files) throws IOException {
         if (files.inherited().isEmpty()) {
-            requireNoData(files.software().dataDir());
+            requireNoData("--data-dir", files.software().dataDir());
+            if (files.walDir().isPresent()) {
+                requireNoData("wal_dir:", files.walDir().get());
+            }
         }
         if (files.bundle().machine().etcd()) {
             requireNoEtcd();
@@ -171,12 +181,12 @@ public record InstalledFiles(Path root) {
         }
     }
 
-    private void requireNoData(Path data) throws IOException {
+    private void requireNoData(String setting, Path data) throws IOException {
         requireEmpty(data);
         if (Files.exists(at(data).resolve("lost+found"))) {
             throw new CtlException(
-                    "%s contains lost+found, so PostgreSQL can't create its data there. Use a subdirectory: --data-dir %s"
-                            .formatted(at(data), data.resolve("data")));
+                    "%s contains lost+found, so PostgreSQL can't create its data there. Use a subdirectory: %s %s"
+                            .formatted(at(data), setting, data.resolve("data")));
         }
     }
 
@@ -219,6 +229,7 @@ public record InstalledFiles(Path root) {
                 OWN_HEADER
                         + ". Change the path if you move the data.\n[Unit]\nRequiresMountsFor="
                         + files.software().dataDir()
+                        + files.walDir().map(wal -> " " + wal).orElse("")
                         + "\n",
                 Disk.Access.PUBLIC);
         if (bundle.cluster().has(ChangedDefault.LOG_FILES)) {
@@ -278,8 +289,12 @@ public record InstalledFiles(Path root) {
                             : Disk.Access.PUBLIC);
         }
         Disk.link(at(MachineFiles.TLS.resolve(CURRENT)), version.getFileName());
-        for (String name : files.keySet()) {
-            Disk.link(at(MachineFiles.TLS.resolve(name)), Path.of(CURRENT, name));
+        for (var file : files.entrySet()) {
+            Path link = MachineFiles.TLS.resolve(file.getKey());
+            // the operator's own file or link stays if the bundle has taken over its content
+            if (!text(link).equals(file.getValue())) {
+                Disk.link(at(link), Path.of(CURRENT, file.getKey()));
+            }
         }
     }
 

@@ -8,6 +8,8 @@ import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.MachineBundle;
+import io.kumki.ctl.setup.Networks;
+import io.kumki.ctl.setup.Passwords;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
 import io.kumki.dcs.cluster.ChangedDefault;
@@ -53,13 +55,18 @@ public record MachineFiles(
     public static final Path VOLUME_UNIT =
             Path.of("/etc/systemd/system/kumki.service.d/volume.conf");
 
+    private static final String ANY_SOURCE =
+            "\n# A peer may connect from another address than its certificate has, and no name server is asked for that."
+                    + "\nETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION=true";
+
     private static final int VERIFICATION_HOURS = 7 * 24;
 
     /** How long a hung disk may stop commits. Fast failover has shorter limits of its own. */
     private static final int STALL_SECONDS = 30;
 
     /**
-     * The files of a machine without data. Its server is sized for the volume below {@code target}.
+     * The files of a machine without data. Its server is sized for the volume of its WAL below
+     * {@code target}.
      */
     public static MachineFiles of(
             Bundle bundle, LocalSoftware software, InstallRequest request, InstalledFiles target)
@@ -69,7 +76,15 @@ public record MachineFiles(
                 software,
                 request,
                 bundle.cluster().has(ChangedDefault.TUNING)
-                        ? MachineSize.of(target.at(software.dataDir())).parameters(software)
+                        ? MachineSize.of(
+                                        target.at(
+                                                bundle.cluster()
+                                                        .options()
+                                                        .volumes()
+                                                        .wal()
+                                                        .map(Path::of)
+                                                        .orElse(software.dataDir())))
+                                .parameters(software)
                         : Map.of(),
                 Optional.empty());
     }
@@ -105,7 +120,18 @@ public record MachineFiles(
                 .fill(new Template("kumki.yml"))
                 .with("cluster", cluster.name())
                 .with("name", bundle.machine().name())
-                .with("address", bundle.machine().address())
+                .with("namespace", Template.line("namespace", cluster.options().etcd().namespace()))
+                .with("rest_address", endpoint(Machine.REST_PORT))
+                .with("server_address", endpoint(Machine.POSTGRES_PORT))
+                .with("server_listen", listen(cluster, Machine.POSTGRES_PORT))
+                .with("pooler_listen", listen(cluster, Machine.POOLER_PORT))
+                .with("server_certificate", tls.resolve(cluster.serverFiles().certificate()))
+                .with("server_key", tls.resolve(cluster.serverFiles().key()))
+                .with("server_root", tls.resolve(cluster.serverFiles().authorities()))
+                .with("etcd_login", etcdLogin(tls))
+                .with(
+                        "wal_dir",
+                        walDir().map(wal -> "\n  basebackup: [{waldir: " + wal + "}]").orElse(""))
                 .with("tls", tls)
                 .with(
                         "site",
@@ -128,6 +154,34 @@ public record MachineFiles(
                 .text();
     }
 
+    private String endpoint(int port) {
+        String text = bundle.machine().endpoint(port);
+        return text.startsWith("[") ? Template.quoted(text) : text;
+    }
+
+    /** The REST API needs no such choice, because Java's 0.0.0.0 includes IPv6. */
+    public static String listen(Description cluster, int port) {
+        return (cluster.hasIpv6() ? "  listen: '*:%d'\n" : "  listen: 0.0.0.0:%d\n")
+                .formatted(port);
+    }
+
+    private String etcdLogin(Path tls) {
+        return "  protocol: "
+                + (bundle.cluster().layout().etcdHasTls()
+                        ? "https\n  cacert: " + tls + "/etcd-ca.crt"
+                        : "http")
+                + (bundle.etcd().certificate().isEmpty()
+                        ? ""
+                        : "\n  cert: %1$s/etcd.crt\n  key: %1$s/etcd.key".formatted(tls))
+                + Template.line("  username", bundle.cluster().options().etcd().user())
+                + Template.line("  password", bundle.passwords().find(Passwords.Use.etcd));
+    }
+
+    /** Empty if the WAL is in the data directory. */
+    public Optional<Path> walDir() {
+        return bundle.cluster().options().volumes().wal().map(Path::of);
+    }
+
     private String citus() {
         OptionalInt group = bundle.machine().group();
         return group.isEmpty()
@@ -143,9 +197,9 @@ public record MachineFiles(
 
                     # Citus's nodes verify each other, and log in with a certificate that only members have.
                     ssl_ca_file: %1$s/citus-ca.crt
-                    citus.node_conninfo: sslmode=verify-full sslrootcert=%1$s/ca.crt sslcert=%1$s/citus.crt sslkey=%1$s/citus.key
+                    citus.node_conninfo: sslmode=verify-full sslrootcert=%1$s/%2$s sslcert=%1$s/citus.crt sslkey=%1$s/citus.key
                 """
-                        .formatted(tls);
+                        .formatted(tls, bundle.cluster().serverFiles().authorities());
     }
 
     private String machineDefaults() {
@@ -231,12 +285,17 @@ public record MachineFiles(
         }
         if (request.recover()) {
             return (RECOVERY + "%s%s%s}")
-                    .formatted(
-                            request.timeline().map(number -> ", timeline: " + number).orElse(""),
-                            entry("time", request.time()),
-                            entry("restore_point", request.restorePoint()));
+                            .formatted(
+                                    request.timeline()
+                                            .map(number -> ", timeline: " + number)
+                                            .orElse(""),
+                                    entry("time", request.time()),
+                                    entry("restore_point", request.restorePoint()))
+                    + walDir().map(wal -> "\n  initdb: [{waldir: " + wal + "}]").orElse("");
         }
-        String initdb = "  initdb: [{encoding: UTF8}, {locale: C.UTF-8}, data-checksums]";
+        String initdb =
+                "  initdb: [{encoding: UTF8}, {locale: C.UTF-8}, data-checksums%s]"
+                        .formatted(walDir().map(wal -> ", {waldir: " + wal + "}").orElse(""));
         return mayCreateApplication()
                 ? initdb
                         + "\n  post_bootstrap: %s/psql -X -v ON_ERROR_STOP=1 -f %s -d"
@@ -268,6 +327,16 @@ public record MachineFiles(
                 .with("name", machine.name())
                 .with("data_dir", ETCD_DATA)
                 .with("peer_url", machine.peerUrl())
+                // etcd listens only on addresses, and its 0.0.0.0 includes IPv6
+                .with("peer_listen", machine.isNamed() ? "https://0.0.0.0:2380" : machine.peerUrl())
+                .with(
+                        "client_listen",
+                        machine.isNamed()
+                                ? "https://0.0.0.0:2379"
+                                : machine.etcdUrl() + ",https://127.0.0.1:2379")
+                .with(
+                        "any_source",
+                        machine.isNamed() || Networks.isIpv6(machine.address()) ? ANY_SOURCE : "")
                 .with("client_url", machine.etcdUrl())
                 .with("servers", etcdServers(start))
                 .with("state", start.joins() ? "existing" : "new")
@@ -292,7 +361,7 @@ public record MachineFiles(
         return "  hosts: "
                 + Template.list(
                         cluster.layout().etcdUrls().stream()
-                                .map(url -> url.replace("https://", ""))
+                                .map(url -> url.replaceFirst("^https?://", ""))
                                 .toList())
                 + "\n";
     }

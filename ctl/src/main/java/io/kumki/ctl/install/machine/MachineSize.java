@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** This machine's memory and the volume of its data, in megabytes. */
+/** This machine's memory and the volume of its WAL, in megabytes. */
 public record MachineSize(long memory, long volume, long free) {
 
     /** The {@code max_connections} of a new cluster. */

@@ -38,6 +38,14 @@ public record FileUpdate(InstalledFiles files) {
     private static List<Passage> passages(Machine machine) {
         return List.of(
                 ETCD_HOSTS,
+                new Passage(
+                        MachineFiles.NODE,
+                        "postgresql.listen",
+                        cluster -> MachineFiles.listen(cluster, Machine.POSTGRES_PORT)),
+                new Passage(
+                        MachineFiles.NODE,
+                        "pgbouncer.listen",
+                        cluster -> MachineFiles.listen(cluster, Machine.POOLER_PORT)),
                 new Passage(MachineFiles.NODE, "restapi.allowlist", MachineFiles::allowlist),
                 new Passage(
                         MachineFiles.NODE,

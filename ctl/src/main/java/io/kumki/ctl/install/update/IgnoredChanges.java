@@ -14,6 +14,9 @@ final class IgnoredChanges {
 
     private static final String ADD_APPLICATION = "Use kumkictl application add";
 
+    private static final String AGAIN =
+            "To move its files, see \"Install a machine again\" in docs/tasks/machines.md";
+
     /** A key of {@code cluster.yml} that counts only at a first installation. */
     private record Choice(String key, Function<Description, Object> value, String remedy) {}
 
@@ -33,7 +36,18 @@ final class IgnoredChanges {
                     new Choice(
                             "fast_failover",
                             d -> d.options().fastFailover(),
-                            "Set fast_failover with kumkictl edit-config"));
+                            "Set fast_failover with kumkictl edit-config"),
+                    new Choice("data_dir", d -> d.options().volumes().data().orElse("none"), AGAIN),
+                    new Choice("wal_dir", d -> d.options().volumes().wal().orElse("none"), AGAIN),
+                    new Choice("company_ca", d -> d.options().companyCa(), "Set it back"),
+                    new Choice(
+                            "etcd_namespace",
+                            d -> d.options().etcd().namespace().orElse("none"),
+                            "Set it back"),
+                    new Choice(
+                            "etcd_user",
+                            d -> d.options().etcd().user().orElse("none"),
+                            "Set etcd3.username in " + MachineFiles.NODE));
 
     private IgnoredChanges() {}
 
@@ -53,6 +67,7 @@ final class IgnoredChanges {
                 .ifPresent(warnings::add);
         password(bundle, Passwords.Use.pooler, node, "pgbouncer.auth_password")
                 .ifPresent(warnings::add);
+        password(bundle, Passwords.Use.etcd, node, "etcd3.password").ifPresent(warnings::add);
         return warnings;
     }
 

@@ -278,7 +278,7 @@ public final class Survival {
 
     private Member member() {
         return Member.reachedBy(
-                self, "https://%s:%d/patroni".formatted(machine.address(), Machine.REST_PORT));
+                self, "https://" + machine.endpoint(Machine.REST_PORT) + "/patroni");
     }
 
     private void print(String line) {

@@ -9,10 +9,12 @@ import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.ClusterDirectory;
 import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
+import io.kumki.ctl.setup.EtcdAccount;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
+import io.kumki.ctl.setup.Volumes;
 import io.kumki.dcs.cluster.Edition;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -120,11 +122,21 @@ class SiteSettingsTest {
                                 false,
                                 false,
                                 new Defaults(Edition.NEWEST),
-                                Optional.empty()),
+                                Optional.empty(),
+                                new Volumes(Optional.empty(), Optional.empty()),
+                                new EtcdAccount(Optional.empty(), Optional.empty()),
+                                false),
                         Revision.first());
         Bundle bundle =
                 new ClusterDirectory(home.resolve("shop"))
-                        .create(cluster, StorageOptions.NONE, Optional.empty(), Instant.now())
+                        .create(
+                                cluster,
+                                new ClusterDirectory.Given(
+                                        StorageOptions.NONE,
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty()),
+                                Instant.now())
                         .getFirst();
         PrintStream out = new PrintStream(OutputStream.nullOutputStream());
         SiteSettings settings =
