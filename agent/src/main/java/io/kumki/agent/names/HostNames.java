@@ -1,6 +1,7 @@
 package io.kumki.agent.names;
 
 import io.kumki.common.background.Background;
+import io.kumki.config.HostPort;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.http.HttpClient;
@@ -8,7 +9,6 @@ import io.vertx.core.http.HttpClientRequest;
 import io.vertx.core.http.RequestOptions;
 import io.vertx.core.net.SocketAddress;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.net.spi.InetAddressResolver;
 import java.net.spi.InetAddressResolverProvider;
@@ -62,9 +62,10 @@ public final class HostNames extends InetAddressResolverProvider {
                                 .call(() -> InetAddress.getByName(host))
                                 .toCompletionStage(),
                         vertx.getOrCreateContext())
+                // Vert.x would look a name up again, and keep that address while it is in use
                 .map(address ->
                         SocketAddress.inetSocketAddress(
-                                new InetSocketAddress(address, request.getPort())))
+                                request.getPort(), HostPort.inUrl(address.getHostAddress())))
                 .compose(server -> client.request(request.setServer(server)));
     }
 

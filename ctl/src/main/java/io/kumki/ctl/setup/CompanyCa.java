@@ -67,7 +67,8 @@ record CompanyCa(List<X509Certificate> certificates) {
                             .toList();
         } catch (CertificateException e) {
             throw new CtlException(
-                    file + " has no certificate that can be read. Give certificates as PEM, DER or PKCS #7, and keys as PEM",
+                    file
+                            + " has no certificate that can be read. Give certificates as PEM, DER or PKCS #7, and keys as PEM",
                     e);
         }
     }

@@ -6,12 +6,15 @@ import io.kumki.config.HostPort;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives PgBouncer the last address of its server while the name server fails, because PgBouncer
  * forgets it. On the loop's context.
  */
 final class NameWatch {
+    private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
 
     /** PgBouncer remembers an address for 2 s, and then waits 3 s for a connection. */
     private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -58,6 +61,12 @@ final class NameWatch {
         }
         if (failing != (doubt || (failing && clock.nanos() - doubtedNanos < CALM.toNanos()))) {
             failing = !failing;
+            LOG.atInfo()
+                    .addKeyValue("host", host)
+                    .log(
+                            failing
+                                    ? "the name server is slow or fails, so the pooler may use its server's last address"
+                                    : "the name server answers again, so the pooler uses its server's name");
             changed.run();
         }
         ensureWatching();

@@ -372,8 +372,9 @@ final class PoolerDriver {
         moved |= Files.exists(file) && !Files.readString(file).startsWith(target.heading());
         AtomicFiles.replace(
                 file,
-                target.databases(wanted.database())
-                        + (withoutName ? "[pgbouncer]\n" + TLS_MODE + " = verify-ca\n" : ""),
+                target.heading()
+                        + (withoutName ? TLS_MODE + " = verify-ca\n" : "")
+                        + target.databases(wanted.database()),
                 AtomicFiles.Access.OWNER);
     }
 

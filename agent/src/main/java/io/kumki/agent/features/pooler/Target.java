@@ -27,7 +27,7 @@ record Target(MemberName member, HostPort address) {
                 .map(address -> new Target(member.name(), address));
     }
 
-    /** The first line of {@link #databases}. */
+    /** The first line of the file with {@link #databases}. */
     String heading() {
         return "; " + URLEncoder.encode(member.value(), StandardCharsets.UTF_8) + "\n";
     }
@@ -37,8 +37,7 @@ record Target(MemberName member, HostPort address) {
         String server =
                 " = host=%s port=%s auth_user=%s\n"
                         .formatted(address.host(), address.port(), LoginRole.NAME);
-        return heading()
-                + "[databases]\n"
+        return "[databases]\n"
                 + (forLogins.matches("\\w+") ? forLogins : Sql.identifier(forLogins))
                 + server
                 + "*"

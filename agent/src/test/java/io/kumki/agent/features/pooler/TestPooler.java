@@ -85,6 +85,7 @@ final class TestPooler implements AutoCloseable {
                         %%include %2$s/../settings.ini
                         """
                                 .formatted(listen.port(), home)
+                        + target.heading()
                         + target.databases("postgres"));
         if (process.runs()) {
             try (AdminConsole admin = console()) {

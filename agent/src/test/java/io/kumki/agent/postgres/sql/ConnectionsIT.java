@@ -188,6 +188,50 @@ class ConnectionsIT {
         }
     }
 
+    /** A company's CA doesn't sign the name localhost. */
+    @Test
+    void onlyTheMembersOwnServerNeedNotShowItsName() throws SQLException {
+        TestKeys keys = new TestKeys(directory.resolve("keys"));
+        Map<String, String> tls =
+                Map.of(
+                        "ssl",
+                        "on",
+                        "ssl_cert_file",
+                        keys.file("ca.crt"),
+                        "ssl_key_file",
+                        keys.file("ca.key"));
+        try (ServerFixture pg = new ServerFixture(directory, "pg-1", tls).bootstrapped()) {
+            Credentials role =
+                    new Credentials(
+                            pg.config.superuser().username(),
+                            pg.config.superuser().password(),
+                            new TreeMap<>(
+                                    Map.of(
+                                            "sslmode",
+                                            "verify-full",
+                                            "sslrootcert",
+                                            keys.file("ca.crt"))));
+
+            try (Connection own =
+                    PgConnections.open(
+                            Target.of(
+                                    "localhost", pg.port, "postgres", role.at("localhost"), "test"),
+                            LIMIT)) {
+                assertThat(own.isValid(0)).isTrue();
+            }
+            assertThatThrownBy(() ->
+                            PgConnections.open(
+                                    Target.of(
+                                            "127.0.0.1",
+                                            pg.port,
+                                            "postgres",
+                                            role.at("127.0.0.1"),
+                                            "test"),
+                                    LIMIT))
+                    .hasMessageContaining("could not be verified");
+        }
+    }
+
     private static Connection open(ServerFixture pg, Map<String, String> options)
             throws SQLException {
         SortedMap<String, String> sorted = new TreeMap<>(options);
