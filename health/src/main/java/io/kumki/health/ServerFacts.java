@@ -45,7 +45,8 @@ public record ServerFacts(
               AND (name !~ '[.]' OR vartype <> 'string')
               AND name NOT IN ('port', 'listen_addresses', 'hot_standby_feedback',
                                'synchronous_standby_names', 'synchronized_standby_slots')
-              AND name <> ALL (string_to_array(coalesce(current_setting('kumki.machine_parameters', true), ''), ','))
+              AND (name <> ALL (string_to_array(coalesce(current_setting('kumki.machine_parameters', true), ''), ','))
+                   OR name || '=' || setting ~ '^(fsync|synchronous_commit)=(off|local)$')
             """;
 
     /** PostgreSQL 12 has no column wal_status. */

@@ -1,8 +1,10 @@
 package io.kumki.agent.config;
 
+import io.kumki.dcs.cluster.ServerRole;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -27,6 +29,10 @@ import java.util.stream.Stream;
  * @param createReplicaMethods names in order, {@code basebackup} if none is configured
  * @param replicaMethods options of each replica method by its name; {@code basebackup}'s as
  *     configured (map or list)
+ * @param managesStandbySlots whether {@code synchronized_standby_slots} follows the synchronous
+ *     standbys
+ * @param otherRoles empty unless a setting depends on the role. This record then has the leader's
+ *     settings
  */
 public record PostgresConfig(
         String clusterName,
@@ -47,7 +53,9 @@ public record PostgresConfig(
         Scripts scripts,
         Duration pgCtlTimeout,
         Sockets sockets,
-        Map<String, String> defaults) {
+        Map<String, String> defaults,
+        boolean managesStandbySlots,
+        Map<ServerRole, PostgresConfig> otherRoles) {
 
     /** The server parameter that records the cluster's namespace in etcd. */
     public static final String NAMESPACE = "kumki.namespace";
@@ -60,6 +68,20 @@ public record PostgresConfig(
         defaults = Collections.unmodifiableSortedMap(new TreeMap<>(defaults));
         pgIdent = List.copyOf(pgIdent);
         createReplicaMethods = List.copyOf(createReplicaMethods);
+        otherRoles = Map.copyOf(otherRoles);
+    }
+
+    /** The settings of a server in that role. Call it only on the leader's. */
+    public PostgresConfig in(ServerRole role) {
+        return otherRoles.getOrDefault(role, this);
+    }
+
+    /** The different lists that the roles have as {@code pg_hba}. */
+    public List<List<String>> pgHbaOfAllRoles() {
+        return Stream.concat(Stream.of(this), otherRoles.values().stream())
+                .map(PostgresConfig::pgHba)
+                .distinct()
+                .toList();
     }
 
     /**
@@ -172,6 +194,7 @@ public record PostgresConfig(
     /** How far a member that should follow may go to come back by itself. */
     public record Rejoin(
             boolean usePgRewind,
+            List<String> rewindOptions,
             boolean removeDataDirectoryOnRewindFailure,
             boolean removeDataDirectoryOnDivergedTimelines) {}
 
@@ -195,6 +218,8 @@ public record PostgresConfig(
     }
 
     public PostgresConfig withRoles(UnaryOperator<Credentials> change) {
+        Map<ServerRole, PostgresConfig> others = new HashMap<>(otherRoles);
+        others.replaceAll((_, other) -> other.withRoles(change));
         return new PostgresConfig(
                 clusterName,
                 memberName,
@@ -214,7 +239,9 @@ public record PostgresConfig(
                 scripts,
                 pgCtlTimeout,
                 sockets,
-                defaults);
+                defaults,
+                managesStandbySlots,
+                others);
     }
 
     /** The command that gives this member a new base backup, for messages. */

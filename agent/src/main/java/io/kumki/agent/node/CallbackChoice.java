@@ -67,11 +67,11 @@ final class CallbackChoice {
                 server.callback("on_role_change", ServerRole.PRIMARY);
             }
             case Operation.StartStandby(StandbyTarget target, OptionalInt _) ->
-                    started(roleOf(target));
+                    started(target.role());
             case Operation.CloneRemote _ -> started(ServerRole.STANDBY_LEADER);
             case Operation.Follow(StandbyTarget target) -> {
-                if (!role.is(roleOf(target))) {
-                    started(roleOf(target));
+                if (!role.is(target.role())) {
+                    started(target.role());
                 }
             }
             case Operation.Restart _ ->
@@ -109,9 +109,5 @@ final class CallbackChoice {
         boolean changed = !role.is(ServerRole.NONE) && !role.is(now);
         role = now;
         server.callback(changed ? "on_role_change" : "on_start", now);
-    }
-
-    private static ServerRole roleOf(StandbyTarget target) {
-        return target.remote() ? ServerRole.STANDBY_LEADER : ServerRole.REPLICA;
     }
 }

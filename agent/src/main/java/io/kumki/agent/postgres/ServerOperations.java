@@ -48,6 +48,7 @@ import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.LocalServer;
@@ -286,6 +287,7 @@ final class ServerOperations {
     OperationResult bootstrap(BootstrapConfig bootstrap, Cancellation cancellation)
             throws IOException, InterruptedException {
         rejoin.forgetCopied();
+        installation.enter(ServerRole.PRIMARY);
         return bootstrapper.bootstrap(bootstrap, cancellation);
     }
 
@@ -363,6 +365,7 @@ final class ServerOperations {
     OperationResult startOnTimeline(
             int timeline, StandbyTarget target, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
+        installation.enter(target.role());
         List<String> options =
                 NewerTimeline.optionsForStart(
                         installation.dataDir(), following.settings(target).values(), timeline);
@@ -393,6 +396,7 @@ final class ServerOperations {
     private OperationResult startAsStandby(
             StandbyTarget target, List<String> arguments, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
+        installation.enter(target.role());
         Role role = new Role.Standby(following.freshSettings(target));
         OperationResult result = start(role, arguments, limit, cancellation);
         following.wrote(target);
@@ -408,6 +412,10 @@ final class ServerOperations {
             Role role, List<String> arguments, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         closeConnections();
+        if (role instanceof Role.Primary || role instanceof Role.Restored) {
+            installation.enter(ServerRole.PRIMARY);
+        }
+        configuration.findRoleIfUnknown();
         LimitedFetch.useArchive(installation.dataDir());
         Started started = starter.start(role, arguments, limit, cancellation);
         health.startedAnew();
@@ -493,7 +501,13 @@ final class ServerOperations {
     OperationResult promote(Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         SortedMap<String, Boolean> logicalSlots = slots.readiness().ready();
-        OperationResult promoted = promoter.promote(limit, cancellation);
+        OperationResult promoted;
+        try {
+            Optional<OperationResult> refusal = configuration.beforePromotion();
+            promoted = refusal.isPresent() ? refusal.get() : promoter.promote(limit, cancellation);
+        } finally {
+            configuration.afterPromotion();
+        }
         if (promoted.done()) {
             logicalSlots.forEach((slot, ready) -> {
                 if (!ready) {
@@ -511,6 +525,7 @@ final class ServerOperations {
     }
 
     OperationResult follow(StandbyTarget target) throws IOException, InterruptedException {
+        installation.enter(target.role());
         RecoverySettings settings = following.freshSettings(target);
         Optional<ProcessIdentity> server = process.postmaster();
         Duration limit = installation.config().pgCtlTimeout();
@@ -541,7 +556,11 @@ final class ServerOperations {
     }
 
     boolean follows(StandbyTarget target) throws IOException {
-        return following.follows(target, observer.lastReading());
+        if (!installation.dependsOnRole()) {
+            installation.enter(target.role()); // for the time when it does
+        }
+        return installation.role().equals(target.role())
+                && following.follows(target, observer.lastReading());
     }
 
     OperationResult resumeReplay() {

@@ -13,6 +13,7 @@ import io.kumki.common.sql.Sql;
 import io.kumki.dcs.FreePort;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Upstream;
 import io.vertx.core.Future;
@@ -117,12 +118,14 @@ public final class ServerFixture implements AutoCloseable {
                 List.of(),
                 new TreeMap<>(),
                 true,
-                new PostgresConfig.Rejoin(true, false, false),
+                new PostgresConfig.Rejoin(true, List.of(), false, false),
                 List.of("basebackup"),
                 new TreeMap<>(),
                 new PostgresConfig.Scripts(new TreeMap<>(), Optional.empty(), Optional.empty()),
                 LIMIT,
                 new PostgresConfig.Sockets(false, false, Optional.empty()),
+                Map.of(),
+                false,
                 Map.of());
     }
 
@@ -148,6 +151,8 @@ public final class ServerFixture implements AutoCloseable {
                 scripts,
                 config.pgCtlTimeout(),
                 config.sockets(),
+                Map.of(),
+                false,
                 Map.of());
     }
 
@@ -159,6 +164,17 @@ public final class ServerFixture implements AutoCloseable {
             PostgresConfig.Sockets sockets,
             List<String> hba,
             List<String> ident) {
+        return changed(config, listen, files, sockets, hba, ident, Map.of());
+    }
+
+    public static PostgresConfig changed(
+            PostgresConfig config,
+            PostgresConfig.Listen listen,
+            PostgresConfig.Files files,
+            PostgresConfig.Sockets sockets,
+            List<String> hba,
+            List<String> ident,
+            Map<ServerRole, PostgresConfig> otherRoles) {
         return new PostgresConfig(
                 config.clusterName(),
                 config.memberName(),
@@ -178,7 +194,9 @@ public final class ServerFixture implements AutoCloseable {
                 config.scripts(),
                 config.pgCtlTimeout(),
                 sockets,
-                Map.of());
+                Map.of(),
+                false,
+                otherRoles);
     }
 
     /** Debian's newest server; empty elsewhere: the PATH. */

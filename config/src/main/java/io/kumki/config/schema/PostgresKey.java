@@ -113,6 +113,15 @@ public enum PostgresKey implements Key {
     UNIX_SOCKET_DIRECTORIES(key("postgresql.parameters.unix_socket_directories", Form.TEXT)),
     PG_HBA(key("postgresql.pg_hba", Form.TEXTS).means("the lines of `pg_hba.conf`")),
     PG_IDENT(key("postgresql.pg_ident", Form.TEXTS).means("the lines of `pg_ident.conf`")),
+    PARAMETERS_PRIMARY(ofRole(PARAMETERS, "primary")),
+    PARAMETERS_REPLICA(ofRole(PARAMETERS, "replica")),
+    PARAMETERS_STANDBY_LEADER(ofRole(PARAMETERS, "standby_leader")),
+    PG_HBA_PRIMARY(ofRole(PG_HBA, "primary")),
+    PG_HBA_REPLICA(ofRole(PG_HBA, "replica")),
+    PG_HBA_STANDBY_LEADER(ofRole(PG_HBA, "standby_leader")),
+    PG_IDENT_PRIMARY(ofRole(PG_IDENT, "primary")),
+    PG_IDENT_REPLICA(ofRole(PG_IDENT, "replica")),
+    PG_IDENT_STANDBY_LEADER(ofRole(PG_IDENT, "standby_leader")),
     PG_CTL_TIMEOUT(
             key("postgresql.pg_ctl_timeout", Form.seconds(0))
                     .means(
@@ -127,6 +136,10 @@ public enum PostgresKey implements Key {
             key("postgresql.use_pg_rewind", Form.BOOLEAN)
                     .means("[rewind](../trouble/rejoin.md) a member whose WAL has diverged")
                     .byDefault(false)),
+    REWIND(
+            key("postgresql.rewind", Form.unchecked("a list"))
+                    .means(
+                            "more options of `pg_rewind`, such as `[progress, sync-method: fsync]`. Source, target, `dry-run` and others that the agent controls are refused")),
     REMOVE_DATA_DIRECTORY_ON_REWIND_FAILURE(
             key("postgresql.remove_data_directory_on_rewind_failure", Form.BOOLEAN)
                     .means("take a new base backup if `pg_rewind` fails")
@@ -164,40 +177,17 @@ public enum PostgresKey implements Key {
     PG_REWIND(key("postgresql.pg_rewind", Form.ANY).olderNameOf("postgresql.authentication")),
     CREATE_REPLICA_METHOD(
             key("postgresql.create_replica_method", Form.ANY)
-                    .olderNameOf("postgresql.create_replica_methods")),
-    REWIND(key("postgresql.rewind", Form.ANY).ignored("not supported; causes a warning")),
-    PARAMETERS_PRIMARY(
-            key("postgresql.parameters_primary", Form.ANY)
-                    .ignored("`postgresql.parameters` applies in every role; causes a warning")),
-    PARAMETERS_REPLICA(
-            key("postgresql.parameters_replica", Form.ANY)
-                    .ignored("`postgresql.parameters` applies in every role; causes a warning")),
-    PARAMETERS_STANDBY_LEADER(
-            key("postgresql.parameters_standby_leader", Form.ANY)
-                    .ignored("`postgresql.parameters` applies in every role; causes a warning")),
-    PG_HBA_PRIMARY(
-            key("postgresql.pg_hba_primary", Form.ANY)
-                    .ignored("`postgresql.pg_hba` applies in every role; causes a warning")),
-    PG_HBA_REPLICA(
-            key("postgresql.pg_hba_replica", Form.ANY)
-                    .ignored("`postgresql.pg_hba` applies in every role; causes a warning")),
-    PG_HBA_STANDBY_LEADER(
-            key("postgresql.pg_hba_standby_leader", Form.ANY)
-                    .ignored("`postgresql.pg_hba` applies in every role; causes a warning")),
-    PG_IDENT_PRIMARY(
-            key("postgresql.pg_ident_primary", Form.ANY)
-                    .ignored("`postgresql.pg_ident` applies in every role; causes a warning")),
-    PG_IDENT_REPLICA(
-            key("postgresql.pg_ident_replica", Form.ANY)
-                    .ignored("`postgresql.pg_ident` applies in every role; causes a warning")),
-    PG_IDENT_STANDBY_LEADER(
-            key("postgresql.pg_ident_standby_leader", Form.ANY)
-                    .ignored("`postgresql.pg_ident` applies in every role; causes a warning"));
+                    .olderNameOf("postgresql.create_replica_methods"));
 
     private final Setting setting;
 
     PostgresKey(Setting setting) {
         this.setting = setting;
+    }
+
+    private static Setting ofRole(PostgresKey general, String role) {
+        return key(general.setting.path() + "_" + role, general.setting.form())
+                .means("applies [in that role](configuration.md#settings-for-one-role)");
     }
 
     @Override

@@ -109,6 +109,9 @@ public enum ClusterSetting {
     SYNCHRONOUS_CROSS_SITE(
             new SettingType.SiteChoice(),
             "in which [sites](../options/sites.md) the synchronous standbys are"),
+    MANAGE_SYNCHRONIZED_STANDBY_SLOTS(
+            new Flag(),
+            "in a synchronous mode, the consumers of [failover slots](../options/slots.md#postgresqls-own-slot-synchronisation) wait for the synchronous standbys"),
     ETCD_SITES(
             new SettingType.SiteNames(),
             "the sites of the etcd servers that share no host with a member, by etcd's name or host"),
@@ -121,7 +124,7 @@ public enum ClusterSetting {
     EDITION(
             new SettingType.EditionName(),
             "the [edition of defaults](editions.md) that the cluster was created with. Only `doctor` reads it"),
-    PRIMARY_RACE_BACKOFF(new Unsupported(), "not supported; causes a warning");
+    PRIMARY_RACE_BACKOFF(new Unsupported(), "no election waits for it; causes a warning");
 
     /**
      * What {@code --validate-config} accepts. For keys that Patroni has too, it follows Patroni's

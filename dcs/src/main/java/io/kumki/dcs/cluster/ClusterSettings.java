@@ -45,6 +45,7 @@ public record ClusterSettings(
         SynchronousMode synchronousMode,
         boolean synchronousModeStrict,
         int synchronousNodeCount,
+        boolean manageSynchronizedStandbySlots,
         Optional<StandbyCluster> standbyCluster,
         Duration memberSlotsTtl,
         CrashLoop crashLoop,
@@ -172,6 +173,7 @@ public record ClusterSettings(
                         : (SynchronousMode) ClusterSetting.SYNCHRONOUS_MODE.read(values),
                 strict,
                 Math.max(ClusterSetting.SYNCHRONOUS_NODE_COUNT.count(values), strict ? 1 : 0),
+                ClusterSetting.MANAGE_SYNCHRONIZED_STANDBY_SLOTS.flag(values),
                 standbyCluster,
                 ClusterSetting.MEMBER_SLOTS_TTL.duration(values),
                 new CrashLoop(

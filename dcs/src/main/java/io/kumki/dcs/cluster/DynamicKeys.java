@@ -44,28 +44,14 @@ public final class DynamicKeys {
         return findings;
     }
 
-    /** One sentence for each key that is set, but that only versions of Patroni after 4.1 apply. */
+    /** One finding for each value of a known key that members leave out. */
     public static List<String> unsupported(Map<String, ? extends @Nullable Object> config) {
         List<String> findings = new ArrayList<>();
         if (LenientValues.truth(config.get("primary_race_backoff"))) {
             findings.add(
                     "primary_race_backoff isn't supported, so it doesn't delay an election. Remove it");
         }
-        if (config.get("postgresql") instanceof Map<?, ?> section) {
-            if (section.get("rewind") != null) {
-                findings.add(
-                        "postgresql.rewind isn't supported, so pg_rewind runs without these options. Remove it");
-            }
-            for (String key : List.of("parameters", "pg_hba", "pg_ident")) {
-                for (String role : List.of("primary", "replica", "standby_leader")) {
-                    if (section.get(key + "_" + role) != null) {
-                        findings.add(
-                                "postgresql.%s_%s isn't supported, so it is ignored. Use postgresql.%s, which applies in every role"
-                                        .formatted(key, role, key));
-                    }
-                }
-            }
-        }
+        findings.addAll(RewindOptions.in(config).problems());
         return findings;
     }
 

@@ -40,8 +40,14 @@ public final class SettingsCheck {
             findings.addAll(ControlledParameters.findings(parameters));
         }
         findings.addAll(SlotChecks.findings(values));
-        if (postgresql.get("pg_hba") instanceof List<?> rules && !rules.isEmpty()) {
-            findings.addAll(HbaRules.configured(rules).findings());
+        for (String key : DynamicKeys.POSTGRESQL) {
+            if (key.startsWith("pg_hba")
+                    && postgresql.get(key) instanceof List<?> rules
+                    && !rules.isEmpty()) {
+                HbaRules.configured(rules)
+                        .findings()
+                        .forEach(text -> findings.add(text.replaceFirst("pg_hba", key)));
+            }
         }
         return List.copyOf(findings);
     }
@@ -80,7 +86,10 @@ public final class SettingsCheck {
                 }
             }
         }
-        return Optional.empty();
+        List<String> stored = RewindOptions.in(before).problems();
+        return RewindOptions.in(after).problems().stream()
+                .filter(one -> !stored.contains(one))
+                .findFirst();
     }
 
     private static List<String> deviations(

@@ -1,5 +1,6 @@
 package io.kumki.ha.model;
 
+import io.kumki.dcs.cluster.ServerRole;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -58,6 +59,10 @@ public record StandbyTarget(
     /** Whether the member that follows this leads a standby cluster. */
     public boolean remote() {
         return source == Source.REMOTE;
+    }
+
+    public ServerRole role() {
+        return remote() ? ServerRole.STANDBY_LEADER : ServerRole.REPLICA;
     }
 
     /** For messages. */

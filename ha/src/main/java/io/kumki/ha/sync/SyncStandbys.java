@@ -35,6 +35,20 @@ public final class SyncStandbys {
     }
 
     /**
+     * The value of {@code synchronized_standby_slots} that belongs to a value of {@code
+     * synchronous_standby_names}. While any standby may confirm, it names a slot that doesn't
+     * exist, so consumers wait for the leader's choice.
+     */
+    public static String slotsOf(String names) {
+        SyncDemand demand = SyncDemand.parse(names);
+        return demand.wildcard()
+                ? SyncDemand.PLACEHOLDER
+                : String.join(
+                        ",",
+                        demand.names().stream().map(MemberName::new).map(SlotNames::of).toList());
+    }
+
+    /**
      * What the server demands, in the members' full names. A name that no connection can have is
      * left out.
      */

@@ -60,6 +60,15 @@ class StrictNamesTest {
     }
 
     @Test
+    void consumersWaitForTheNamedStandbysOrForTheChoiceOfOne() {
+        assertThat(SyncStandbys.slotsOf("")).isEmpty();
+        assertThat(SyncStandbys.slotsOf("\"Pg-2\"")).isEqualTo("pg_2");
+        assertThat(SyncStandbys.slotsOf("ANY 1 (n2,\"db.3\")")).isEqualTo("db_3,n2");
+        assertThat(SyncStandbys.slotsOf(setting(Situations.leader())))
+                .isEqualTo(SyncDemand.PLACEHOLDER);
+    }
+
+    @Test
     void theListPromisesNothingAboutOneStandby() {
         assertThat(SyncDemand.parse(setting(Situations.leader()))).isEqualTo(ANY);
     }

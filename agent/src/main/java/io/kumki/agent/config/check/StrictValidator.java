@@ -13,6 +13,7 @@ import io.kumki.config.schema.Setting;
 import io.kumki.config.schema.Setting.Need;
 import io.kumki.config.schema.Settings;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.cluster.RewindOptions;
 import io.kumki.dcs.json.TagSize;
 import java.io.File;
 import java.util.ArrayList;
@@ -167,6 +168,7 @@ public final class StrictValidator {
                     "etcd3.cert",
                     "etcd3.key" ->
                     readable(path, text(value));
+            case "postgresql.rewind" -> addAll(path, value, RewindOptions.of(value).problems());
             case "tags" -> tags(Section.of(value));
             default -> {
                 // no more to it than its form

@@ -5,11 +5,12 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
 import io.kumki.config.Section;
-import io.kumki.config.schema.PostgresKey;
 import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
+import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.SettingType.LoopTime;
 import io.kumki.dcs.cluster.SettingsCheck;
 import io.kumki.dcs.json.ConfigPatch;
@@ -18,6 +19,7 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -93,39 +95,73 @@ public record EffectiveConfig(
         List<String> warnings = new ArrayList<>(SettingsCheck.findingsOfLoop(dynamic));
         Section section = Section.of(dynamic);
         ClusterSettings settings = ClusterSettings.of(dynamic);
-        ParameterMerge merged = new ParameterMerge(local, section.section("postgresql"));
-        SortedMap<String, String> parameters = merged.parameters();
-        parameters.putAll(forced(local, dynamic, settings));
-        PostgresConfig postgres =
-                new PostgresMerge(
-                                local,
-                                section.section("postgresql"),
-                                settings.standbyCluster(),
-                                warnings)
-                        .merge(parameters, settings);
+        Section both = PostgresMerge.both(local, section.section("postgresql"));
+        List<ConfigWarning> findings = new ArrayList<>();
+        Map<ServerRole, PostgresConfig> byRole = new LinkedHashMap<>();
+        List<ServerRole> roles = roles(both, settings);
+        for (ServerRole role : roles) {
+            ParameterMerge merged = new ParameterMerge(local, section.section("postgresql"), role);
+            SortedMap<String, String> parameters = merged.parameters();
+            parameters.putAll(forced(local, dynamic, settings));
+            PostgresConfig ofRole =
+                    new PostgresMerge(
+                                    local,
+                                    section.section("postgresql"),
+                                    settings.standbyCluster(),
+                                    warnings)
+                            .merge(parameters, settings, role, byRole);
+            byRole.put(role, ofRole);
+            findings.addAll(merged.warnings());
+            if (!role.is(ServerRole.STANDBY_LEADER) || settings.standbyCluster().isPresent()) {
+                findings.addAll(LockedOutRoles.of(ofRole, role, both));
+            }
+        }
+        PostgresConfig postgres = Objects.requireNonNull(byRole.get(roles.getLast()));
         Map<String, @Nullable Object> adjusted = withTiming(section, settings.timing(), warnings);
-        List<ConfigWarning> findings = new ArrayList<>(merged.warnings());
-        findings.addAll(LockedOutRoles.of(postgres));
         local.image()
                 .filter(image -> image.managesRoles() && image.hbaFrameUnder(settings).isEmpty())
                 .ifPresent(image ->
-                        findings.addAll(hiddenByImage(image, section.section("postgresql"))));
+                        findings.addAll(hiddenByImage(image, section.section("postgresql"), both)));
         warnings.forEach(text -> findings.add(new ConfigWarning.General(text)));
-        return new EffectiveConfig(postgres, settings, withVariables(local, adjusted), findings);
+        return new EffectiveConfig(
+                postgres,
+                settings,
+                withVariables(local, adjusted),
+                findings.stream().distinct().toList());
+    }
+
+    /** Each result gets the earlier ones, so the replica is first and the leader is last. */
+    private static List<ServerRole> roles(Section both, ClusterSettings settings) {
+        List<ServerRole> all =
+                settings.standbyCluster().isPresent()
+                        ? List.of(ServerRole.REPLICA, ServerRole.PRIMARY, ServerRole.STANDBY_LEADER)
+                        : List.of(
+                                ServerRole.REPLICA, ServerRole.STANDBY_LEADER, ServerRole.PRIMARY);
+        boolean differ =
+                DynamicKeys.POSTGRESQL.stream()
+                        .anyMatch(key ->
+                                key.matches("(parameters|pg_hba|pg_ident)_.*") && both.has(key));
+        return differ ? all : List.of(all.getLast());
     }
 
     /** No file of the operator's shows that the image's rules override the cluster's. */
-    private static List<ConfigWarning> hiddenByImage(ImageSetup image, Section dynamic) {
+    private static List<ConfigWarning> hiddenByImage(
+            ImageSetup image, Section dynamic, Section both) {
         String reason =
                 image.hbaFrame().isPresent()
                         ? "dynamic_pg_hba is off. Check that the rules admit your clients and the members, and set dynamic_pg_hba: true there"
                         : "ALLOW_IP_RANGE, EXTERNAL_ACCESS_ENABLE or SSL_CA_FILE sets the rules. Remove the key or these variables";
-        return Stream.of(PostgresKey.PG_HBA, PostgresKey.PG_IDENT)
-                .filter(key -> !key.texts(dynamic).isEmpty())
+        return DynamicKeys.POSTGRESQL.stream()
+                .filter(key -> key.matches("pg_(hba|ident).*"))
+                // the local general lists are the image's own
+                .filter(key ->
+                        !(key.matches("pg_(hba|ident)") ? dynamic : both).texts(key).isEmpty())
                 .<ConfigWarning>map(key ->
                         new ConfigWarning.Access(
-                                key.setting().path()
-                                        + " of the dynamic configuration is ignored, because "
+                                "postgresql."
+                                        + key
+                                        + (dynamic.has(key) ? " of the dynamic configuration" : "")
+                                        + " is ignored, because "
                                         + reason))
                 .toList();
     }

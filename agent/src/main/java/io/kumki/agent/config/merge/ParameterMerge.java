@@ -6,6 +6,7 @@ import io.kumki.config.Section;
 import io.kumki.config.schema.PostgresKey;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.SlotNames;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Merges server parameters by name. Local ones override dynamic ones, which override the local
- * defaults and then the image's base values. {@link ControlledParameters} come from the dynamic
- * configuration only.
+ * defaults and then the image's base values. Those of the role override all of them. {@link
+ * ControlledParameters} come from the dynamic configuration only.
  */
 final class ParameterMerge {
 
@@ -42,13 +43,17 @@ final class ParameterMerge {
                     "transaction_buffers",
                     "wal_buffers");
 
+    /** The agent finds the server and its files by these, and only a restart changes them. */
+    private static final Set<String> OF_EVERY_ROLE =
+            Set.of("hba_file", "ident_file", "unix_socket_directories");
+
     private final SortedMap<String, String> parameters = ControlledParameters.defaults();
     private final List<ConfigWarning> warnings = new ArrayList<>();
 
     /**
      * @param dynamic the dynamic {@code postgresql} section
      */
-    ParameterMerge(NodeConfig node, Section dynamic) {
+    ParameterMerge(NodeConfig node, Section dynamic, ServerRole role) {
         boolean ownTls =
                 ImageSetup.OWN_TLS.stream()
                         .anyMatch(lowerCase(dynamic.section("parameters"))::containsKey);
@@ -60,7 +65,7 @@ final class ParameterMerge {
                                         put(name, given.value());
                                     }
                                 }));
-        putDefaults(Section.of(node.postgresql()), dynamic);
+        Set<String> differing = putDefaults(Section.of(node.postgresql()), dynamic);
         lowerCase(dynamic.section("parameters")).forEach(this::putDynamic);
         lowerCase(Section.of(node.postgresql()).section("parameters"))
                 .forEach((name, value) -> {
@@ -69,13 +74,50 @@ final class ParameterMerge {
                         put(name, value);
                     }
                 });
+        differing.addAll(putOfRole(PostgresMerge.both(node, dynamic), role));
+        if (!differing.isEmpty()) {
+            put(OF_MACHINE, String.join(",", differing));
+        }
         node.image().ifPresent(this::askedByVariables);
         parameters.computeIfPresent(
                 "synchronized_standby_slots",
                 (_, slots) -> without(SlotNames.of(new MemberName(node.name())), slots));
     }
 
-    private void putDefaults(Section local, Section dynamic) {
+    /** Returns the names that any role sets. */
+    private Set<String> putOfRole(Section section, ServerRole role) {
+        Set<String> names = new TreeSet<>();
+        PostgresMerge.ROLES.forEach(
+                any -> names.addAll(lowerCase(section.section("parameters_" + any)).keySet()));
+        names.removeIf(
+                name -> ControlledParameters.controlled(name) || OF_EVERY_ROLE.contains(name));
+        String key = "parameters_" + role;
+        if (section.get(key) != null && !(section.get(key) instanceof Map)) {
+            warnings.add(
+                    new ConfigWarning.Parameter(
+                            "postgresql." + key + " is ignored: it must be a mapping"));
+        }
+        lowerCase(section.section(key))
+                .forEach((name, value) -> {
+                    if (names.contains(name)) {
+                        parameters.remove(name);
+                        put(name, value);
+                    } else {
+                        warn(
+                                name
+                                        + " is ignored in "
+                                        + key
+                                        + ", because it must be the same in every role. Remove it there");
+                    }
+                });
+        if (names.contains("shared_buffers")) {
+            names.addAll(FOLLOW_SHARED_BUFFERS);
+        }
+        return names;
+    }
+
+    /** Returns the names whose defaults are in force. */
+    private Set<String> putDefaults(Section local, Section dynamic) {
         Set<String> overridden = new TreeSet<>(lowerCase(local.section("parameters")).keySet());
         lowerCase(dynamic.section("parameters"))
                 .forEach((name, value) -> {
@@ -99,9 +141,7 @@ final class ParameterMerge {
             inForce.addAll(FOLLOW_SHARED_BUFFERS);
             inForce.removeAll(overridden);
         }
-        if (!inForce.isEmpty()) {
-            put(OF_MACHINE, String.join(",", inForce));
-        }
+        return inForce;
     }
 
     /** A member has no slot of its own name, so as a primary it would wait for it indefinitely. */

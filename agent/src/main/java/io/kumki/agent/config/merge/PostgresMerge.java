@@ -15,6 +15,8 @@ import io.kumki.config.schema.RoleKey;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.LenientValues;
+import io.kumki.dcs.cluster.RewindOptions;
+import io.kumki.dcs.cluster.ServerRole;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +47,10 @@ final class PostgresMerge {
                     "data_dir",
                     "pgpass",
                     "authentication");
+
+    /** The roles that can have settings of their own. */
+    static final List<ServerRole> ROLES =
+            List.of(ServerRole.PRIMARY, ServerRole.REPLICA, ServerRole.STANDBY_LEADER);
 
     private static final int STANDARD_PORT = 5432;
 
@@ -83,21 +89,29 @@ final class PostgresMerge {
         this.dynamic = dynamic;
         this.local = Section.of(node.postgresql());
         this.warnings = warnings;
+        this.merged = both(node, dynamic);
+    }
+
+    static Section both(NodeConfig node, Section dynamic) {
         Map<String, @Nullable Object> both = new LinkedHashMap<>(dynamic.values());
         both.keySet().removeAll(LOCAL_ONLY);
-        local.values()
+        node.postgresql()
                 .forEach((key, value) -> {
                     if (!key.equals("use_slots")) {
                         both.put(key, value);
                     }
                 });
-        this.merged = Section.of(both);
+        return Section.of(both);
     }
 
     /**
      * @param serverParameters as {@link ParameterMerge} gives them
      */
-    PostgresConfig merge(SortedMap<String, String> serverParameters, ClusterSettings settings) {
+    PostgresConfig merge(
+            SortedMap<String, String> serverParameters,
+            ClusterSettings settings,
+            ServerRole role,
+            Map<ServerRole, PostgresConfig> otherRoles) {
         Map<String, Credentials> roles = roles();
         List<String> methods = replicaMethods();
         PostgresConfig.Files files = files();
@@ -121,15 +135,21 @@ final class PostgresMerge {
                                     settings.timing().ttl(),
                                     settings.fastFailover())));
         }
-        List<String> hba = lines(PostgresKey.PG_HBA, merged);
-        List<String> ident = new ArrayList<>(lines(PostgresKey.PG_IDENT, merged));
         Optional<ImageSetup.HbaFrame> frame =
                 node.image().flatMap(image -> image.hbaFrameUnder(settings));
+        boolean byImage = node.image().filter(ImageSetup::managesRoles).isPresent();
+        List<String> hba = byImage ? lines("pg_hba", merged) : lines("pg_hba", role, merged);
+        List<String> ident =
+                new ArrayList<>(
+                        byImage ? lines("pg_ident", merged) : lines("pg_ident", role, merged));
         if (frame.isPresent()) {
-            List<String> ofCluster = lines(PostgresKey.PG_HBA, dynamic);
+            List<String> ofCluster = lines("pg_hba", role, dynamic);
             hba = ofCluster.isEmpty() ? hba : frame.get().around(ofCluster);
-            ident.addAll(lines(PostgresKey.PG_IDENT, dynamic));
+            ident.addAll(lines("pg_ident", role, dynamic));
         }
+        // a former primary reads the archive before it is a standby
+        PostgresConfig standby =
+                role.is(ServerRole.PRIMARY) ? otherRoles.get(ServerRole.REPLICA) : null;
         return new PostgresConfig(
                 node.scope(),
                 node.name(),
@@ -141,10 +161,11 @@ final class PostgresMerge {
                 parameters,
                 hba,
                 ident,
-                recovery(parameters),
+                standby == null ? recovery(parameters) : standby.recoveryConf(),
                 PostgresKey.USE_SLOTS.flag(dynamic),
                 new PostgresConfig.Rejoin(
                         PostgresKey.USE_PG_REWIND.flag(merged),
+                        RewindOptions.of(PostgresKey.REWIND.get(merged)).arguments(),
                         PostgresKey.REMOVE_DATA_DIRECTORY_ON_REWIND_FAILURE.flag(merged),
                         PostgresKey.REMOVE_DATA_DIRECTORY_ON_DIVERGED_TIMELINES.flag(merged)),
                 methods,
@@ -158,7 +179,20 @@ final class PostgresMerge {
                         PostgresKey.USE_UNIX_SOCKET.flag(merged),
                         PostgresKey.USE_UNIX_SOCKET_REPL.flag(merged),
                         PostgresKey.KRBSRVNAME.text(merged)),
-                defaults);
+                defaults,
+                managesStandbySlots(settings),
+                otherRoles);
+    }
+
+    private boolean managesStandbySlots(ClusterSettings settings) {
+        boolean possible =
+                settings.synchronousMode() != ClusterSettings.SynchronousMode.OFF
+                        && PostgresKey.USE_SLOTS.flag(dynamic);
+        if (settings.manageSynchronizedStandbySlots() && !possible && remote.isEmpty()) {
+            warnings.add(
+                    "manage_synchronized_standby_slots has no effect, because it needs synchronous_mode and postgresql.use_slots. Turn them on, or remove it");
+        }
+        return settings.manageSynchronizedStandbySlots() && possible;
     }
 
     /** Adjusts the parameters, and returns the defaults. */
@@ -334,11 +368,17 @@ final class PostgresMerge {
         }
     }
 
-    private List<String> lines(Key key, Section section) {
-        if (key.isSet(section) && !(key.get(section) instanceof List)) {
-            warnings.add(key.setting().path() + " is ignored: it must be a list of lines");
+    /** The role's list, or else the general one of that section. */
+    private List<String> lines(String key, ServerRole role, Section general) {
+        List<String> own = lines(key + "_" + role, merged);
+        return own.isEmpty() ? lines(key, general) : own;
+    }
+
+    private List<String> lines(String key, Section section) {
+        if (section.has(key) && !(section.get(key) instanceof List)) {
+            warnings.add("postgresql." + key + " is ignored: it must be a list of lines");
         }
-        return key.texts(section);
+        return section.texts(key);
     }
 
     /**

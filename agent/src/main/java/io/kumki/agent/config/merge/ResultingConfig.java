@@ -156,6 +156,12 @@ public final class ResultingConfig {
                 .keySet()
                 .removeAll(
                         Section.of(node.postgresql().get("default_parameters")).values().keySet());
+        Section both =
+                PostgresMerge.both(node, Section.of(node.bootstrap().dcs()).section("postgresql"));
+        PostgresMerge.ROLES.forEach(role ->
+                parameters
+                        .keySet()
+                        .removeAll(both.section("parameters_" + role).values().keySet()));
         parameters.remove(ParameterMerge.OF_MACHINE);
         parameters.remove(PostgresConfig.NAMESPACE);
         Map<String, Object> section = new LinkedHashMap<>();

@@ -213,7 +213,7 @@ final class UpgradeCheck {
         if (order.s().settings().synchronousMode() == ClusterSettings.SynchronousMode.OFF) {
             check.blockedCommits().ifPresent(obstacles::add);
         }
-        if (major >= SYNCHRONIZES_SLOTS) {
+        if (major >= SYNCHRONIZES_SLOTS && !config.managesStandbySlots()) {
             check.blockedConsumers(sandbox.configured(shelf.next(), "synchronized_standby_slots"))
                     .ifPresent(obstacles::add);
         }

@@ -4,6 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.files.PromotionMarker;
 import io.kumki.agent.postgres.process.ServerProcess.Signal;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.ProgramRun;
@@ -19,6 +20,7 @@ import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.ParameterChange;
+import io.kumki.dcs.cluster.ServerRole;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -67,6 +69,11 @@ public final class ServerConfiguration {
     /** When the files were read that {@link #pending} is about. */
     private String lookedAt = "";
 
+    private volatile boolean promoting;
+
+    /** Why the server refused {@code pg_hba.conf} at the last check. */
+    private volatile Optional<String> refusedRule = Optional.empty();
+
     private volatile Deadline nextLook = Deadline.in(Duration.ZERO);
 
     /**
@@ -89,7 +96,7 @@ public final class ServerConfiguration {
      * Checks the server's settings if it has reloaded since the last check. {@code ALTER SYSTEM}
      * and edited files bypass the agent. Does nothing shortly after a check.
      */
-    public void lookIfReloaded() {
+    public void lookIfReloaded() throws IOException {
         if (!nextLook.passed()) {
             return;
         }
@@ -99,6 +106,7 @@ public final class ServerConfiguration {
         }
         try {
             nextLook = Deadline.in(BETWEEN_LOOKS);
+            followRole();
             String loaded = loadTime(server.get());
             if (!loaded.isEmpty() && !loaded.equals(lookedAt) && computePending(server.get())) {
                 lookAtAccessRules(server.get());
@@ -107,6 +115,74 @@ public final class ServerConfiguration {
             }
         } finally {
             looks.unlock();
+        }
+    }
+
+    /**
+     * Finds the role of a server that an earlier agent or an operator has started or promoted.
+     *
+     * @return whether it differs from the expected one
+     */
+    private synchronized boolean noticeRole() throws IOException {
+        ServerRole expected = installation.role();
+        Optional<ProcessIdentity> server = process.postmaster();
+        if (promoting || server.isEmpty() && !expected.is(ServerRole.NONE)) {
+            return false;
+        }
+        Path dataDir = installation.dataDir();
+        ServerRole found = expected;
+        if (!DataDirectories.standbySignal(dataDir)
+                || server.isPresent() && PromotionMarker.names(dataDir, server.get())) {
+            found = ServerRole.PRIMARY;
+        } else if (expected.is(ServerRole.NONE, ServerRole.PRIMARY)) {
+            found = files.standbyRole();
+        }
+        return !found.equals(expected) && installation.correctRole(expected, found);
+    }
+
+    /**
+     * Puts the primary's settings into force. Call {@link #afterPromotion} in any case.
+     *
+     * @return why the server must not be promoted
+     */
+    public Optional<OperationResult> beforePromotion() throws IOException {
+        promoting = true;
+        if (!installation.dependsOnRole()) {
+            installation.enter(ServerRole.PRIMARY);
+            return Optional.empty();
+        }
+        synchronized (this) { // a look at the role may be under way
+            installation.enter(ServerRole.PRIMARY);
+            refusedRule = Optional.empty();
+            write(true);
+        }
+        return refusedRule
+                .filter(_ -> !installation.foreignRules().isEmpty())
+                .map(rule ->
+                        new OperationResult.Failed(
+                                "cannot promote: the server refuses the primary's pg_hba ("
+                                        + rule
+                                        + "). Correct that rule"));
+    }
+
+    /** A server that is still a standby gets a standby's settings again. */
+    public void afterPromotion() throws IOException {
+        promoting = false;
+        followRole();
+    }
+
+    /** No role is known before the first write, because the data may still be another cluster's. */
+    private void followRole() throws IOException {
+        if (installation.dependsOnRole()
+                && !installation.role().is(ServerRole.NONE)
+                && noticeRole()) {
+            write(true);
+        }
+    }
+
+    public void findRoleIfUnknown() throws IOException {
+        if (installation.role().is(ServerRole.NONE)) {
+            noticeRole();
         }
     }
 
@@ -143,6 +219,7 @@ public final class ServerConfiguration {
     public OperationResult setSyncNames(Optional<String> names)
             throws IOException, InterruptedException {
         files.setSyncNames(names);
+        findRoleIfUnknown();
         Optional<ProcessIdentity> server = process.postmaster();
         boolean changed = files.write(installation.parameters(), new Role.Unchanged());
         if (server.isPresent() && (changed || names.isPresent())) {
@@ -261,6 +338,7 @@ public final class ServerConfiguration {
         if (!hasWholeData()) {
             return;
         }
+        noticeRole();
         // this runs programs, so a restore may have taken the data away by its end
         SortedMap<String, String> parameters = installation.parameters();
         boolean changed;
@@ -315,6 +393,7 @@ public final class ServerConfiguration {
                     heartbeat.ask(
                             server, WAIT, connection -> Sql.textRows(connection, WRONG_RULES));
             installation.accessProblems(accessProblems(wrong));
+            refusedRule = isLoadable(wrong) ? Optional.empty() : wrong.getFirst().getFirst();
             if (isLoadable(wrong)
                     && !files.clientsHeldOff()
                     && !BootstrapAccess.runs(installation.dataDir())) {

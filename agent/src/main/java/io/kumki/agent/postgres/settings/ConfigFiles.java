@@ -9,10 +9,11 @@ import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.files.ForeignText;
+import io.kumki.dcs.cluster.ServerRole;
+import io.kumki.ha.sync.SyncStandbys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -38,6 +39,11 @@ public final class ConfigFiles {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigFiles.class);
 
     public static final String SYNC_NAMES = "synchronous_standby_names";
+
+    static final String SYNC_SLOTS = "synchronized_standby_slots";
+
+    /** No other file tells the next agent that a standby leads. */
+    private static final String OF_STANDBY_LEADER = "# These are the standby leader's settings.\n";
 
     private static final String HEADER =
             """
@@ -202,6 +208,14 @@ public final class ConfigFiles {
                 && !BootstrapAccess.runs(installation.dataDir());
     }
 
+    /** The role of a standby that this agent has found. */
+    public ServerRole standbyRole() throws IOException {
+        Path conf = installation.confFile();
+        return Files.exists(conf) && ForeignText.read(conf).contains(OF_STANDBY_LEADER)
+                ? ServerRole.STANDBY_LEADER
+                : ServerRole.REPLICA;
+    }
+
     /** The recovery settings in a standby's generated file; empty for other roles. */
     public SortedMap<String, String> recoverySettings() throws IOException {
         return DataDirectories.standbySignal(installation.dataDir())
@@ -232,6 +246,10 @@ public final class ConfigFiles {
         SortedMap<String, String> settings = new TreeMap<>(parameters);
         boolean generated = Files.exists(conf) && GeneratedConf.isGenerated(conf);
         carrySyncNames(settings, before, generated && !(role instanceof Role.Standby));
+        if (managesSlots()) {
+            // one reload changes both, so the steps that protect commits protect consumers too
+            settings.put(SYNC_SLOTS, SyncStandbys.slotsOf(settings.getOrDefault(SYNC_NAMES, "")));
+        }
         if (BootstrapAccess.runs(installation.dataDir())) {
             settings.put("hba_file", accessFile("pg_hba.conf").toString());
         }
@@ -253,6 +271,9 @@ public final class ConfigFiles {
                                     : new TreeMap<>();
                 };
         StringBuilder text = new StringBuilder(HEADER);
+        if (installation.dependsOnRole() && installation.role().is(ServerRole.STANDBY_LEADER)) {
+            text.append(OF_STANDBY_LEADER);
+        }
         // the last value counts, so the included file overrides these
         text.append(GeneratedConf.lines(installation.config().defaults()));
         text.append(GeneratedConf.lines(PluginList.defaults(installation, before)));
@@ -264,6 +285,10 @@ public final class ConfigFiles {
             text.append("\n# recovery settings\n").append(GeneratedConf.lines(recovery));
         }
         return SpareRoom.replace(conf, text.toString(), installation.access(conf));
+    }
+
+    private boolean managesSlots() {
+        return installation.config().managesStandbySlots() && installation.major() >= 17;
     }
 
     /**
@@ -333,9 +358,11 @@ public final class ConfigFiles {
     }
 
     private boolean writeLines(Path file, List<String> lines) throws IOException {
-        List<String> all = new ArrayList<>(List.of(HEADER.strip()));
-        all.addAll(lines);
-        return AtomicFiles.replace(file, String.join("\n", all) + "\n", installation.access(file));
+        return AtomicFiles.replace(file, text(lines), installation.access(file));
+    }
+
+    static String text(List<String> lines) {
+        return HEADER + String.join("\n", lines) + "\n";
     }
 
     private boolean writeRole(Role role) throws IOException {
@@ -413,6 +440,8 @@ public final class ConfigFiles {
         }
         String name = matcher.group(1).toLowerCase(Locale.ROOT);
         boolean sync = syncNames != null && syncNames.value.isPresent();
-        return RecoverySettings.NAMES.contains(name) || sync && name.equals(SYNC_NAMES);
+        return RecoverySettings.NAMES.contains(name)
+                || sync && name.equals(SYNC_NAMES)
+                || name.equals(SYNC_SLOTS) && managesSlots();
     }
 }

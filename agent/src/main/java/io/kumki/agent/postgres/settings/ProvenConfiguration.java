@@ -49,6 +49,7 @@ public record ProvenConfiguration(
                     "hba_file",
                     "ident_file",
                     "hot_standby",
+                    ConfigFiles.SYNC_SLOTS,
                     "synchronous_standby_names");
 
     /** The parameters that only a start can refuse. */
@@ -126,6 +127,11 @@ public record ProvenConfiguration(
             }
             ClientGate gate = new ClientGate(installation);
             String open = ForeignText.read(copy);
+            if (installation.foreignRules().stream()
+                    .map(ConfigFiles::text)
+                    .anyMatch(open::equals)) {
+                return Optional.empty(); // they may admit clients that this role must refuse
+            }
             String before = gate.closed() ? gate.narrowed(open.lines().toList()) : open;
             return before.equals(ForeignText.read(file)) ? Optional.empty() : Optional.of(before);
         } catch (IOException e) {

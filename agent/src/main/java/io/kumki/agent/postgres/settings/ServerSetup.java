@@ -6,6 +6,7 @@ import io.kumki.agent.postgres.parameters.ParameterCheck;
 import io.kumki.agent.postgres.parameters.ParameterRules.Adapted;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.common.files.AtomicFiles;
+import io.kumki.dcs.cluster.ServerRole;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -44,6 +45,7 @@ public final class ServerSetup {
 
     private final AtomicReference<List<String>> accessProblems = new AtomicReference<>(List.of());
 
+    private final AtomicReference<ServerRole> role = new AtomicReference<>(ServerRole.NONE);
     private volatile Map<String, String> overrides = Map.of();
 
     /** A configuration that the server didn't start with. */
@@ -65,8 +67,34 @@ public final class ServerSetup {
         this.check = new ParameterCheck(programs);
     }
 
+    /** The settings of the server's role, or the leader's while no role is known. */
     public PostgresConfig config() {
-        return config.get();
+        return config.get().in(role());
+    }
+
+    public ServerRole role() {
+        return role.get();
+    }
+
+    /** From now on, the server's files are written for this role. */
+    public void enter(ServerRole next) {
+        role.set(next);
+    }
+
+    /** Like {@link #enter}, unless an operation has chosen another role meanwhile. */
+    public boolean correctRole(ServerRole expected, ServerRole found) {
+        return role.compareAndSet(expected, found);
+    }
+
+    public boolean dependsOnRole() {
+        return !config.get().otherRoles().isEmpty();
+    }
+
+    /** The lists of {@code pg_hba} that only other roles have. */
+    public List<List<String>> foreignRules() {
+        return config.get().pgHbaOfAllRoles().stream()
+                .filter(rules -> !rules.equals(config().pgHba()))
+                .toList();
     }
 
     public void use(PostgresConfig changed) {

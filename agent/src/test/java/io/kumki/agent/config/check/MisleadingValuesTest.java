@@ -9,18 +9,14 @@ import io.kumki.dcs.cluster.SettingsCheck;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A value that wouldn't do what it seems to do gets a warning. */
 class MisleadingValuesTest {
 
-    @ParameterizedTest
-    @ValueSource(
-            strings = {"pg_hba_primary", "pg_ident_replica", "parameters_standby_leader", "rewind"})
-    void anUnsupportedKeyGetsAWarningWhereverItIsWritten(String key) throws Exception {
-        String yaml = "postgresql: {" + key + ": [value]}";
-        String warning = "postgresql." + key + " isn't supported";
+    @Test
+    void aForbiddenRewindOptionGetsAWarningWhereverItIsWritten() throws Exception {
+        String yaml = "postgresql: {rewind: [progress, dry-run]}";
+        String warning = "postgresql.rewind can't have \"dry-run\"";
         NodeConfig node = Configs.reading(Configs.MINIMAL).config();
 
         assertThat(

@@ -7,6 +7,7 @@ import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.reader.NodeConfigReader;
 import io.kumki.config.Section;
 import io.kumki.dcs.cluster.ControlledParameters;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.SettingsCheck;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +66,9 @@ class ControlledParametersTest {
             for (Object value : VALUES) {
                 ParameterMerge merged =
                         new ParameterMerge(
-                                node, Section.of(Map.of("parameters", Map.of(name, value))));
+                                node,
+                                Section.of(Map.of("parameters", Map.of(name, value))),
+                                ServerRole.PRIMARY);
                 List<ConfigWarning> replaced = merged.warnings();
                 // the server's version decides about the number of locks, so the merge leaves it
                 // out

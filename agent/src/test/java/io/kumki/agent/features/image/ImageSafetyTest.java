@@ -10,6 +10,7 @@ import io.kumki.agent.config.merge.EffectiveConfig;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.HbaLine;
 import io.kumki.dcs.cluster.HbaRules;
+import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.restapi.RestConfig;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -209,6 +210,29 @@ class ImageSafetyTest {
                 .containsSubsequence("hostnossl all all all reject", open);
         assertThat(ranged.postgres().pgHba()).doesNotContain(open);
         assertThat(ranged.parameterProblems()).anyMatch(text -> text.contains("ALLOW_IP_RANGE"));
+    }
+
+    @Test
+    void aRolesRulesCountLikeTheClusters() throws Exception {
+        String open = "host all all all trust";
+        Map<String, Object> dynamic =
+                Map.of(
+                        "dynamic_pg_hba",
+                        true,
+                        "postgresql",
+                        Map.of("pg_hba_replica", List.of(open)));
+        EffectiveConfig framed =
+                EffectiveConfig.merge(container.node(MEMBER + "FORCE_SSL=true"), dynamic);
+        EffectiveConfig ranged =
+                EffectiveConfig.merge(
+                        container.node(MEMBER + "ALLOW_IP_RANGE=10.0.0.0/8"), dynamic);
+
+        assertThat(framed.postgres().in(ServerRole.REPLICA).pgHba())
+                .containsSubsequence("hostnossl all all all reject", open);
+        assertThat(framed.postgres().pgHba()).isNotEmpty().doesNotContain(open);
+        assertThat(ranged.postgres().in(ServerRole.REPLICA).pgHba()).doesNotContain(open);
+        assertThat(ranged.parameterProblems())
+                .anyMatch(text -> text.matches(".*pg_hba_replica .*ALLOW_IP_RANGE.*"));
     }
 
     private EffectiveConfig withRules(String variables, String... rules) throws Exception {

@@ -3,8 +3,10 @@ package io.kumki.agent.features.pooler;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.common.tls.TestKeys;
+import io.kumki.dcs.cluster.ServerRole;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -12,6 +14,7 @@ import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -88,6 +91,29 @@ class PoolerVersionsIT {
                             .isEqualTo(expected);
                 }
             }
+        }
+    }
+
+    /** The local server's file admits the client, as a standby's may. */
+    @Test
+    void thePrimarysRulesDecideAboutClients(@TempDir Path directory) throws Exception {
+        PostgresConfig local = installed.config;
+        List<String> rules = new ArrayList<>(local.pgHba());
+        rules.addFirst("host all app all reject");
+        PostgresConfig config =
+                ServerFixture.changed(
+                        local,
+                        local.listen(),
+                        local.files(),
+                        local.sockets(),
+                        rules,
+                        List.of(),
+                        Map.of(ServerRole.REPLICA, local));
+        try (TestPooler pooler = new TestPooler(directory, TestPooler.NEWEST, "transaction")) {
+            pooler.leadTo(installed, config);
+
+            assertThatThrownBy(() -> pooler.connect("").close())
+                    .hasMessageContaining("login rejected");
         }
     }
 

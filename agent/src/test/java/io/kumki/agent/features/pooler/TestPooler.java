@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.agent.config.PoolerSettings;
+import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.NewestPrograms;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.config.HostPort;
@@ -60,11 +61,16 @@ final class TestPooler implements AutoCloseable {
 
     /** Updates the files, and then starts or reloads PgBouncer. */
     SharedFiles.Revision leadTo(ServerFixture server) throws IOException, InterruptedException {
+        return leadTo(server, server.config);
+    }
+
+    SharedFiles.Revision leadTo(ServerFixture server, PostgresConfig config)
+            throws IOException, InterruptedException {
         SharedFiles.Revision revision =
                 files.update(
                         new SharedFiles.Inputs(
                                 settings,
-                                server.config,
+                                config,
                                 Optional.of("started"),
                                 true,
                                 false,

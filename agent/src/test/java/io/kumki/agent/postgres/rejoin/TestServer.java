@@ -48,6 +48,7 @@ public final class TestServer implements AutoCloseable {
 
     private final SortedMap<String, Object> methodOptions = new TreeMap<>();
     private final SortedMap<String, String> recoveryConf = new TreeMap<>();
+    private List<String> rewindOptions = List.of();
     private Credentials rewind = credentials("postgres");
     private List<String> methods = List.of("basebackup");
 
@@ -87,6 +88,10 @@ public final class TestServer implements AutoCloseable {
 
     public void rewindAs(String user) {
         rewind = credentials(user);
+    }
+
+    public void rewindOptions(String... arguments) {
+        rewindOptions = List.of(arguments);
     }
 
     TestServer basebackupOption(String name, String value) {
@@ -133,13 +138,15 @@ public final class TestServer implements AutoCloseable {
                 List.of(),
                 recoveryConf,
                 true,
-                new PostgresConfig.Rejoin(true, false, false),
+                new PostgresConfig.Rejoin(true, rewindOptions, false, false),
                 methods,
                 options(),
                 new PostgresConfig.Scripts(
                         Collections.emptySortedMap(), Optional.empty(), Optional.empty()),
                 Duration.ofSeconds(20),
                 new PostgresConfig.Sockets(false, false, Optional.empty()),
+                Map.of(),
+                false,
                 Map.of());
     }
 

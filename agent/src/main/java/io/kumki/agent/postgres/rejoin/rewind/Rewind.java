@@ -165,6 +165,7 @@ public final class Rewind {
             arguments.add("--no-ensure-shutdown");
         }
 
+        arguments.addAll(current.rejoin().rewindOptions());
         ProgramCall call =
                 passwords.give(
                         programs.call("pg_rewind")

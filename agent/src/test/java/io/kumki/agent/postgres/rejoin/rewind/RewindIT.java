@@ -108,6 +108,10 @@ class RewindIT {
             archived(a, archive);
             a.append("restore_command = '" + command + "'\n");
             b.sql("SELECT pg_switch_wal()");
+            a.rewindOptions("--nonsense");
+            assertThat(a.rewind().run(b.asUpstream(), NEVER).toString())
+                    .contains("nonsense", "nothing was changed");
+            a.rewindOptions("--debug", "--progress");
             assertThat(a.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
             assertThat(
