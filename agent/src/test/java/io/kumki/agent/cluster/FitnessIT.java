@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Members that run, but couldn't do a leader's job. */
@@ -22,9 +21,12 @@ class FitnessIT {
             TestNode first = cluster.nodes.get(0);
             TestNode unfit = cluster.nodes.get(1);
             TestNode fit = cluster.nodes.get(2);
-            for (TestNode node : List.of(first, fit)) {
-                node.edit(file -> file.addLast("postgresql.pg_hba", RULE));
-            }
+            first.edit(file -> file.addLast("postgresql.pg_hba", RULE));
+            // only the rules that a standby would have as the primary count
+            fit.set(
+                    "postgresql.pg_hba_primary",
+                    "['%s', 'host replication all samehost scram-sha-256', '%s']"
+                            .formatted(TestCluster.ADMITS_ALL, RULE));
             unfit.set("tags", "{sync_priority: 2, failover_priority: 2}");
             first.start();
             cluster.awaitLeader(LIMIT);

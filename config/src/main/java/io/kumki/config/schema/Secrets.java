@@ -47,8 +47,16 @@ public final class Secrets {
 
     /** The value as text, at most some 200 characters of it. */
     public static String shown(String path, @Nullable Object value) {
+        if (path.endsWith("authentication.rewind") && value instanceof List) {
+            return "***";
+        }
         String text = String.valueOf(masked(path.substring(path.lastIndexOf('.') + 1), value));
         return text.length() > MAX_SHOWN ? text.substring(0, MAX_SHOWN) + "…" : text;
+    }
+
+    /** {@code postgresql.rewind} has the same name as a role's section. */
+    private static boolean isOptions(String name, Object value) {
+        return name.equals("rewind") && value instanceof List;
     }
 
     private static String inText(String text) {
@@ -65,7 +73,9 @@ public final class Secrets {
                         || DESCRIBED.contains(name)
                         || name.equals("auth_data")
                         || name.endsWith("conninfo")
-                        || (SECTIONS.contains(name) && !(value instanceof Map)))) {
+                        || (SECTIONS.contains(name)
+                                && !(value instanceof Map)
+                                && !isOptions(name, value)))) {
             return "***";
         }
         return switch (value) {

@@ -1,10 +1,13 @@
 package io.kumki.agent.features.health;
 
+import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.settings.HeldOffAccess;
 import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.HbaLine;
 import io.kumki.health.AccessRule;
 import java.sql.Array;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -29,28 +32,53 @@ final class LocalAccessRules {
      * The rules for clients. Those for replication, or only for the cluster's own roles, may differ
      * between members. Empty while the agent has replaced the file to block clients.
      */
-    static Optional<List<AccessRule>> read(Connection connection, Set<String> ownRoles)
+    static Optional<List<AccessRule>> read(
+            Connection connection, Set<String> ownRoles, PostgresConfig config, boolean primary)
             throws SQLException {
         if (HeldOffAccess.narrowed(Sql.value(connection, FIRST_LINE).stream().toList())) {
             return Optional.empty();
         }
+        // a standby's file doesn't show which clients it would admit as the leader
+        List<HbaLine> leaders = HbaLine.parse(config.pgHba());
+        boolean byRole =
+                config.pgHbaOfAllRoles().size() > 1
+                        && !leaders.isEmpty()
+                        && !config.parameters().containsKey("hba_file");
+        boolean includes = leaders.stream().anyMatch(HbaLine::readsOtherFile);
+        if (byRole && includes && !primary) {
+            return Optional.empty();
+        }
         List<AccessRule> rules =
-                Sql.rows(
-                        connection,
-                        row ->
-                                new AccessRule(
-                                        row.getString(1),
-                                        texts(row.getArray(2)),
-                                        texts(row.getArray(3)),
-                                        row.getString(4),
-                                        row.getString(5),
-                                        row.getString(6)),
-                        RULES);
+                byRole && !includes
+                        ? leaders.stream().map(LocalAccessRules::of).toList()
+                        : Sql.rows(connection, LocalAccessRules::of, RULES);
         return Optional.of(
                 rules.stream()
                         .filter(rule -> !rule.databases().equals(List.of("replication")))
                         .filter(rule -> !ownRoles.containsAll(rule.roles()))
                         .toList());
+    }
+
+    private static AccessRule of(ResultSet row) throws SQLException {
+        return new AccessRule(
+                row.getString(1),
+                texts(row.getArray(2)),
+                texts(row.getArray(3)),
+                row.getString(4),
+                row.getString(5),
+                row.getString(6));
+    }
+
+    /** In the form that PostgreSQL's view has. */
+    private static AccessRule of(HbaLine line) {
+        String mask = line.network().map(network -> network.mask().getHostAddress()).orElse("");
+        return new AccessRule(
+                line.type(),
+                line.databases().stream().map(HbaLine::unquoted).toList(),
+                line.roles().stream().map(HbaLine::unquoted).toList(),
+                HbaLine.unquoted(line.address()).replaceFirst("/.*", ""),
+                mask.replaceFirst("(^|:)0(:0)+$", "::"),
+                line.method());
     }
 
     private static List<String> texts(Array array) throws SQLException {

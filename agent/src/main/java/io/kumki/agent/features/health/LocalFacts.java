@@ -285,7 +285,7 @@ public final class LocalFacts {
         // applications may log in as the superuser too
         Set<String> neverClients = new TreeSet<>(ownRoles());
         postgres.get().superuser().username().ifPresent(neverClients::remove);
-        answers.rules = LocalAccessRules.read(connection, neverClients);
+        answers.rules = LocalAccessRules.read(connection, neverClients, postgres.get(), primary);
         if (answers.rules.isEmpty()) {
             return primary ? List.of(WriteChecks.CLIENTS_BLOCKED) : List.of();
         }

@@ -19,8 +19,10 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.ha.model.StandbyTarget;
+import io.kumki.health.ServerFacts;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
@@ -122,6 +124,19 @@ class RoleSettingsIT {
             await(server.observe());
             assertRole("primary");
         });
+    }
+
+    @Test
+    void doctorComparesNoParameterOfARoleButSeesAnUnsafeValue() throws Exception {
+        await(
+                server.applyConfiguration(
+                        config("parameters_primary: {work_mem: 5MB, synchronous_commit: local}")));
+
+        try (Connection connection = PgConnections.open(Target.local(pg.config, "test"), LIMIT)) {
+            assertThat(ServerFacts.read(connection).parameters())
+                    .doesNotContainKey("work_mem")
+                    .containsEntry("synchronous_commit", "local");
+        }
     }
 
     private void replaceAgent() throws Exception {
