@@ -18,6 +18,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
+import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.StandbyTarget;
 import io.kumki.health.ServerFacts;
 import java.nio.file.Files;
@@ -133,6 +134,7 @@ class RoleSettingsIT {
                         config("parameters_primary: {work_mem: 5MB, synchronous_commit: local}")));
 
         try (Connection connection = PgConnections.open(Target.local(pg.config, "test"), LIMIT)) {
+            Sql.execute(connection, "RESET synchronous_commit"); // as the health checks do
             assertThat(ServerFacts.read(connection).parameters())
                     .doesNotContainKey("work_mem")
                     .containsEntry("synchronous_commit", "local");
