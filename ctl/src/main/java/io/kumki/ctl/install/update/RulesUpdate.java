@@ -137,6 +137,11 @@ record RulesUpdate(InstalledFiles files, Bundle bundle, Console console) {
                     .stream()
                     .filter(line -> line.matches("[+-][^+-].*"))
                     .forEach(line -> console.print("  " + line));
+            for (String key : new SharedRules(cluster).ofRoles()) {
+                console.printError(
+                        "Warning: postgresql.%s replaces that list in its role, and stays as it is. Repeat the change there with kumkictl edit-config."
+                                .formatted(key));
+            }
         }
         return true;
     }

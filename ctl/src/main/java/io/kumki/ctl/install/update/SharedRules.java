@@ -23,6 +23,17 @@ public record SharedRules(ClusterAccess cluster) {
         return rules(new DynamicConfigEdit(cluster).read().values());
     }
 
+    /** The lists that take the place of these rules in one role. Only the operator changes them. */
+    List<String> ofRoles() {
+        return Section.of(new DynamicConfigEdit(cluster).read().values())
+                .section("postgresql")
+                .values()
+                .keySet()
+                .stream()
+                .filter(key -> key.startsWith("pg_hba_"))
+                .toList();
+    }
+
     /** Writes nothing if the rules stay the same. Begins again after a concurrent change. */
     public Change update(UnaryOperator<List<String>> change) {
         DynamicConfigEdit.Change done =
