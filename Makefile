@@ -26,7 +26,7 @@ build: ## the distribution in target/kumki
 	tools/deps/install build
 	tools/build/make-distribution
 
-packages: build ## a .deb and a tarball in target/packages, each with its own Java runtime; COMPRESSION=fast saves time
+packages: build ## a .deb, an RPM and a tarball in target/packages, each with its own Java runtime; COMPRESSION=fast saves time
 	tools/deps/install packages
 	rm -rf target/packages
 	tools/build/make-packages
