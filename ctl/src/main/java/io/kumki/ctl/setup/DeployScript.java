@@ -44,6 +44,10 @@ public final class DeployScript {
                         "machines",
                         machines.stream().map(Machine::name).collect(Collectors.joining(" ")))
                 .with("adopted", cluster.revision().number() == 1 ? adopted : "")
+                .with("red_hat_release", Family.RED_HAT_RELEASE)
+                .with("red_hat", Family.RED_HAT.variables())
+                .with("debian", Family.DEBIAN.variables())
+                .with("page", Family.RED_HAT_PAGE)
                 .with("backups", cluster.options().backups().orElse(""))
                 .with(
                         "table",
@@ -58,8 +62,9 @@ public final class DeployScript {
                 .text();
     }
 
+    /** The script turns PostgreSQL and etcd into the packages of the machine's family. */
     private static String packages(Description cluster, Machine machine) {
-        String etcd = cluster.layout().externalEtcd().isEmpty() ? "etcd-server etcd-client " : "";
+        String etcd = cluster.layout().externalEtcd().isEmpty() ? "etcd " : "";
         return cluster.layout().isWitness(machine)
                 ? etcd.strip()
                 : "postgresql%s %spgbackrest pgbouncer"

@@ -9,6 +9,7 @@ import io.kumki.ctl.install.system.DebianServer;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Clients;
+import io.kumki.ctl.setup.Family;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.ctl.setup.Syntax;
 import io.kumki.health.UnloggedTables;
@@ -23,6 +24,11 @@ public record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer se
 
     /** Throws a {@link CtlException} with all obstacles, and changes nothing. */
     public static AdoptionPlan inspect(Bundle bundle, Adoption adoption) {
+        if (Family.here() == Family.RED_HAT) {
+            throw new CtlException(
+                    "--adopt needs Debian's tools, so nothing was changed. See \"Adopt a server\" in "
+                            + Family.RED_HAT_PAGE);
+        }
         DebianServer debian = DebianServer.toAdopt(DebianServer.all(), adoption);
         AdoptionPlan plan =
                 new AdoptionPlan(

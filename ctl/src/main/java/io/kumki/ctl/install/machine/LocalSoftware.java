@@ -5,14 +5,14 @@ import io.kumki.common.versions.Version;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.system.LocalProgram;
 import io.kumki.ctl.setup.Bundle;
-import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Family;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Comparator;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -22,23 +22,22 @@ import java.util.stream.Stream;
  */
 public record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
 
-    private static final Path DEBIAN_PROGRAMS = Path.of("/usr/lib/postgresql");
-
     /** The first PgBouncer 1.x whose prepared statements work with the reset of sessions. */
     private static final int POOLER_MINOR = 22;
 
     /** Takes the major version that the cluster or its backups need, else the newest one. */
     public static LocalSoftware choose(
             Bundle bundle, InstallRequest request, Optional<Integer> needed) throws IOException {
+        Family family = Family.here();
         Path binDir =
                 request.binDir().isPresent()
                         ? Path.of(request.binDir().get())
-                        : debianPrograms(needed)
+                        : packagedPrograms(needed)
                                 .orElseThrow(() ->
                                         new CtlException(
-                                                "PostgreSQL's programs are missing. Name them with --bin-dir, or run: apt-get install postgresql"
-                                                        + needed.map(major -> "-" + major)
-                                                                .orElse("")));
+                                                "PostgreSQL's programs are missing. Name them with --bin-dir, or run: "
+                                                        + family.installCommand(
+                                                                family.serverPackages(needed))));
         boolean pooler =
                 request.pooler()
                         .orElseGet(() ->
@@ -56,13 +55,9 @@ public record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
         }
         return new LocalSoftware(
                 binDir,
-                Path.of(
-                        request.dataDir()
-                                .orElseGet(() ->
-                                        "/var/lib/postgresql/"
-                                                + majorOf(binDir)
-                                                + "/"
-                                                + bundle.cluster().name())),
+                request.dataDir()
+                        .map(Path::of)
+                        .orElseGet(() -> family.dataDir(majorOf(binDir), bundle.cluster().name())),
                 pooler);
     }
 
@@ -83,9 +78,12 @@ public record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
                         .findFirst();
         if (libraries.isPresent() && Files.notExists(libraries.get().resolve("citus.so"))) {
             throw new CtlException(
-                    ("PostgreSQL %1$d has no Citus, because citus.so isn't in %2$s. Debian has no package for it."
-                                    + " Add the package source of Citus's makers (https://www.citusdata.com/download), and run: apt-get install postgresql-%1$d-citus-X.Y."
-                                    + " Take the same version X.Y on all machines. For Debian 13, it must be 14.0 or newer")
+                    ("PostgreSQL %1$d has no Citus, because citus.so isn't in %2$s. "
+                                    + (Family.here() == Family.RED_HAT
+                                            ? "Run: dnf install citus_%1$d. Take the same version on all machines"
+                                            : "Debian has no package for it."
+                                                    + " Add the package source of Citus's makers (https://www.citusdata.com/download), and run: apt-get install postgresql-%1$d-citus-X.Y."
+                                                    + " Take the same version X.Y on all machines. For Debian 13, it must be 14.0 or newer"))
                             .formatted(majorOf(binDir), libraries.get()));
         }
     }
@@ -107,15 +105,13 @@ public record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
         }
     }
 
-    public static Optional<Path> debianPrograms(Optional<Integer> major) throws IOException {
-        return Disk.entries(DEBIAN_PROGRAMS).stream()
-                .filter(version ->
-                        version.getFileName()
-                                .toString()
-                                .matches(major.map(String::valueOf).orElse("\\d\\d")))
-                .map(version -> version.resolve("bin"))
+    /** That major version's programs, else the newest ones. */
+    public static Optional<Path> packagedPrograms(Optional<Integer> major) {
+        return major.map(IntStream::of)
+                .orElseGet(() -> IntStream.rangeClosed(10, 99))
+                .mapToObj(Family.here()::binDir)
                 .filter(bin -> Files.isExecutable(bin.resolve("postgres")))
-                .max(Comparator.naturalOrder());
+                .reduce((_, newer) -> newer);
     }
 
     static boolean suitsDrivers(String poolerVersion) {

@@ -1,5 +1,6 @@
 package io.kumki.ctl.install.machine;
 
+import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.system.LocalProgram;
 import io.kumki.ctl.install.system.Preparation;
@@ -7,6 +8,7 @@ import io.kumki.ctl.install.system.SystemdUnit;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Family;
 import io.kumki.ctl.setup.MachineBundle;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -56,14 +59,14 @@ public final class MachineChecks {
                 .ifPresent(directory -> LocalProgram.require(directory + "/postgres", "--version"));
         Map<String, Boolean> missing = new LinkedHashMap<>();
         missing.put(
-                "postgresql",
+                Family.here().serverPackages(Optional.empty()),
                 request.binDir().isEmpty()
-                        && LocalSoftware.debianPrograms(Optional.empty()).isEmpty());
-        missing.put("etcd-server", bundle.machine().etcd() && !SystemdUnit.etcd.exists());
+                        && LocalSoftware.packagedPrograms(Optional.empty()).isEmpty());
         missing.put(
-                "etcd-client",
-                bundle.cluster().layout().externalEtcd().isEmpty()
-                        && LocalProgram.find("etcdctl").isEmpty());
+                Family.here().etcdPackages(),
+                (bundle.machine().etcd() && !SystemdUnit.etcd.exists())
+                        || (bundle.cluster().layout().externalEtcd().isEmpty()
+                                && LocalProgram.find("etcdctl").isEmpty()));
         missing.put(
                 "pgbackrest",
                 bundle.cluster().options().backups().isPresent()
@@ -72,21 +75,44 @@ public final class MachineChecks {
                 "pgbouncer",
                 request.pooler().orElse(false) && LocalProgram.find("pgbouncer").isEmpty());
         refuse(missing);
+        if (bundle.machine().etcd()) {
+            requireEtcdPrograms();
+        }
     }
 
+    /** The installation takes over etcd's unit, so that mustn't belong to another cluster. */
     public static void requireEtcdPrograms() {
-        Map<String, Boolean> missing = new LinkedHashMap<>();
-        missing.put("etcd-server", !SystemdUnit.etcd.exists());
-        missing.put("etcd-client", LocalProgram.find("etcdctl").isEmpty());
-        refuse(missing);
+        refuse(
+                Map.of(
+                        Family.here().etcdPackages(),
+                        !SystemdUnit.etcd.exists() || LocalProgram.find("etcdctl").isEmpty()));
+        if (Family.here() == Family.RED_HAT
+                && InstalledFiles.HERE
+                        .text(Family.RED_HAT_ETCD)
+                        .lines()
+                        .anyMatch(line -> line.strip().startsWith("ETCD_INITIAL_CLUSTER="))) {
+            throw new CtlException(
+                    Family.RED_HAT_ETCD
+                            + " belongs to another setup. If you don't need it, move it away");
+        }
+    }
+
+    /** Only the operator can decide which networks may reach the ports. */
+    public static void warnOfFirewall(Console console) {
+        if (SystemdUnit.firewalld.runsNowOrAtBoot()) {
+            console.printError(
+                    "Warning: firewalld is on, and blocks the cluster's ports unless you have opened them. See "
+                            + Family.RED_HAT_PAGE
+                            + ".");
+        }
     }
 
     private static void refuse(Map<String, Boolean> missing) {
-        missing.values().removeIf(absent -> !absent);
-        if (!missing.isEmpty()) {
+        List<String> packages = missing.keySet().stream().filter(missing::get).toList();
+        if (!packages.isEmpty()) {
             throw new CtlException(
-                    "programs are missing. Run: apt-get install "
-                            + String.join(" ", missing.keySet()));
+                    "programs are missing. Run: "
+                            + Family.here().installCommand(String.join(" ", packages)));
         }
     }
 

@@ -3,6 +3,7 @@ package io.kumki.ctl.install.system;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Family;
 import io.kumki.ctl.setup.Machine;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,6 +36,10 @@ public final class DebianServices {
      * @param adopted the server that stays
      */
     public DebianServices(Bundle bundle, Optional<DebianServer> adopted) {
+        if (Family.here() == Family.RED_HAT) {
+            refuseRedHatServer("list-units", "--state=active,activating");
+            refuseRedHatServer("list-unit-files", "--state=enabled");
+        }
         DebianServer.all().stream()
                 .filter(server -> server.hasClusterPort() && !adopted.equals(Optional.of(server)))
                 .forEach(this::addPostgres);
@@ -46,7 +51,7 @@ public final class DebianServices {
             ports.add(Machine.POOLER_PORT);
             preparations.add(
                     new Preparation(
-                            "stop and disable Debian's PgBouncer, which has no databases",
+                            "stop and disable the package's PgBouncer, which has no databases",
                             () -> SystemdUnit.pgbouncer.control("disable", "--now")));
         }
     }
@@ -57,6 +62,24 @@ public final class DebianServices {
 
     public Set<Integer> ports() {
         return ports;
+    }
+
+    /** The RPMs start no server, so this is the operator's. It would take the port at boot. */
+    private static void refuseRedHatServer(String listing, String state) {
+        String units =
+                LocalProgram.run(
+                                "systemctl",
+                                listing,
+                                state,
+                                "--plain",
+                                "--no-legend",
+                                "postgresql*.service")
+                        .output();
+        if (!units.isEmpty()) {
+            throw new CtlException(
+                    "%1$s runs or starts at boot, and may hold data. To keep using it, see %2$s. Otherwise run: systemctl disable --now %1$s"
+                            .formatted(units.split(" ", 2)[0], Family.RED_HAT_PAGE));
+        }
     }
 
     private void addPostgres(DebianServer server) {
@@ -99,7 +122,7 @@ public final class DebianServices {
             ports.addAll(List.of(Machine.ETCD_PORT, Machine.ETCD_PEER_PORT));
             preparations.add(
                     new Preparation(
-                            "stop Debian's etcd, which has no keys",
+                            "stop the package's etcd, which has no keys",
                             () -> SystemdUnit.etcd.control("disable", "--now")));
         } else if (machine.etcd()) {
             throw new CtlException(

@@ -8,6 +8,7 @@ import java.util.stream.Stream;
 /** A service of this machine. */
 public enum SystemdUnit {
     etcd,
+    firewalld,
     kumki,
     pgbouncer;
 

@@ -16,6 +16,7 @@ import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Disk;
+import io.kumki.ctl.setup.Family;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
@@ -58,6 +59,11 @@ public final class Uninstallation {
         if (Files.notExists(MachineFiles.NODE) && Files.notExists(KEPT_NODE)) {
             throw new CtlException(
                     MachineFiles.NODE + " doesn't exist. Run this command on the leader's machine");
+        }
+        if (Family.here() == Family.RED_HAT) {
+            throw new CtlException(
+                    "this command needs Debian's tools, so nothing was changed. See \"Back to a plain server\" in "
+                            + Family.RED_HAT_PAGE);
         }
         MachineChecks.requireSystemd();
         session =

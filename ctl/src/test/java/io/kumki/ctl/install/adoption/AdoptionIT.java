@@ -33,7 +33,7 @@ class AdoptionIT {
     AdoptionIT(@TempDir Path home) throws IOException {
         this.home =
                 Files.setPosixFilePermissions(home, PosixFilePermissions.fromString("rwxrwxrwx"));
-        bin = LocalSoftware.debianPrograms(Optional.empty()).orElseThrow();
+        bin = LocalSoftware.packagedPrograms(Optional.empty()).orElseThrow();
         bundle = AdoptionTest.init(home);
     }
 

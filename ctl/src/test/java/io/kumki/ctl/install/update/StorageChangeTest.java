@@ -93,7 +93,7 @@ class StorageChangeTest {
     private void createData() throws IOException {
         LocalProgram.require("install", "-d", "-o", "postgres", home + "/pg");
         Path initdb =
-                LocalSoftware.debianPrograms(Optional.empty()).orElseThrow().resolve("initdb");
+                LocalSoftware.packagedPrograms(Optional.empty()).orElseThrow().resolve("initdb");
         LocalProgram created =
                 LocalProgram.asPostgres(
                         Map.of(), initdb.toString(), "--no-sync", home + "/pg/data");
