@@ -110,6 +110,7 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
         MachineChecks.dataAccess(files.software().dataDir()).ifPresent(preparations::add);
         preparations.addAll(debian.preparations());
         backups.warnings().forEach(this::warn);
+        MachineChecks.warnOfFirewall(session.console());
         adopted.ifPresent(plan -> plan.warnings().forEach(this::warn));
 
         return new Plan(

@@ -131,6 +131,7 @@ record WitnessInstaller(Session session, WitnessBundle bundle, InstallRequest re
     }
 
     private LocalEtcd.Plan plan() throws IOException {
+        MachineChecks.warnOfFirewall(session.console());
         LocalEtcd.Plan plan =
                 etcd().plan(
                                 request.needsRunningCluster(bundle.machine())
