@@ -33,7 +33,7 @@ record Relocation(Layout before, Layout after) {
                     ? retires || before.witness().isEmpty()
                     : !before.etcdMachines().contains(next)) {
                 steps.add(
-                        "On %1$s, install the packages etcd-server and etcd-client, and run: kumkictl install %1$s.kumki"
+                        "On %1$s, install etcd's packages, and run: kumkictl install %1$s.kumki"
                                 .formatted(next.name()));
             }
         }
