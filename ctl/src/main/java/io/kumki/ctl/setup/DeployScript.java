@@ -45,8 +45,8 @@ public final class DeployScript {
                         machines.stream().map(Machine::name).collect(Collectors.joining(" ")))
                 .with("adopted", cluster.revision().number() == 1 ? adopted : "")
                 .with("red_hat_release", Family.RED_HAT_RELEASE)
-                .with("red_hat", Family.RED_HAT.variables())
-                .with("debian", Family.DEBIAN.variables())
+                .with("red_hat", Family.RED_HAT.facts())
+                .with("debian", Family.DEBIAN.facts())
                 .with("page", Family.RED_HAT_PAGE)
                 .with("backups", cluster.options().backups().orElse(""))
                 .with(

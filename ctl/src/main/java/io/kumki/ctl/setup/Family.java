@@ -78,9 +78,8 @@ public enum Family {
         return etcdPackages;
     }
 
-    /** The same facts as variables of a shell. */
-    String variables() {
-        return "installer=%s programs=%s home=%s server='%s' etcd='%s'"
-                .formatted(installer, programs, home, serverPackages, etcdPackages);
+    /** The same facts in one line, which {@code deploy} reads. */
+    String facts() {
+        return String.join(":", installer, programs, home, serverPackages, etcdPackages);
     }
 }
