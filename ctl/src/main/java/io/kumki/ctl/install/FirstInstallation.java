@@ -117,6 +117,7 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
         }
         preparations.addAll(debian.preparations());
         backups.warnings().forEach(this::warn);
+        MachineChecks.warnOfFirewall(session.console());
         adopted.ifPresent(plan -> plan.warnings().forEach(this::warn));
 
         return new Plan(
