@@ -4,6 +4,8 @@ import io.kumki.ctl.install.system.DebianServer;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.dcs.cluster.HbaLine;
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SlotNames;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -109,8 +111,8 @@ final class AdoptionChecks {
                     "A member listens on all addresses, so more machines could log in without a password: %s. Remove that from pg_hba.conf");
         }
         any(
-                server.texts("ipv6Clients"),
-                "Members listen only on IPv4, but these clients use IPv6: %s. Give them the IPv4 address");
+                bundle.cluster().hasIpv6() ? List.of() : server.texts("ipv6Clients"),
+                "The members would listen only on IPv4, but these clients use IPv6: %s. Add their network to clients in cluster.yml");
     }
 
     private void objects() {
@@ -120,7 +122,7 @@ final class AdoptionChecks {
                         + DebianServer.BY_HAND);
         List<String> members =
                 bundle.cluster().layout().machines().stream()
-                        .map(machine -> machine.name().replace('-', '_'))
+                        .map(machine -> SlotNames.of(new MemberName(machine.name())))
                         .toList();
         any(
                 server.texts("slots").stream().filter(members::contains).toList(),
