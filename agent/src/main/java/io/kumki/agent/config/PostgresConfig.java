@@ -76,6 +76,13 @@ public record PostgresConfig(
         return otherRoles.getOrDefault(role, this);
     }
 
+    /** Whether the leader's rules are in this record, and a standby's file may have others. */
+    public boolean hasLeadersOwnRules() {
+        return pgHbaOfAllRoles().size() > 1
+                && !pgHba.isEmpty()
+                && !parameters.containsKey("hba_file");
+    }
+
     /** The different lists that the roles have as {@code pg_hba}. */
     public List<List<String>> pgHbaOfAllRoles() {
         return Stream.concat(Stream.of(this), otherRoles.values().stream())

@@ -16,18 +16,22 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.CollectionCertStoreParameters;
 import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.PKIXCertPathBuilderResult;
 import java.security.cert.TrustAnchor;
 import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.security.interfaces.ECPublicKey;
 import java.security.interfaces.RSAPublicKey;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.bouncycastle.asn1.ASN1OctetString;
+import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.util.IPAddress;
@@ -56,15 +60,19 @@ record CompanyCa(List<X509Certificate> certificates) {
     static List<X509Certificate> certificatesIn(Path file) {
         String text = bytesOf(file);
         try {
-            return text.contains("BEGIN CERTIFICATE-") || text.contains("PRIVATE KEY-")
-                    ? Pem.certificates(text)
-                    : CertificateFactory.getInstance("X.509")
-                            .generateCertificates(
-                                    new ByteArrayInputStream(
-                                            text.getBytes(StandardCharsets.ISO_8859_1)))
-                            .stream()
-                            .map(X509Certificate.class::cast)
-                            .toList();
+            List<X509Certificate> all = new ArrayList<>();
+            // Windows gives PKCS #7 the header of a single certificate
+            for (String part :
+                    text.matches("(?s).*(BEGIN CERTIFICATE|PRIVATE KEY)-.*")
+                            ? Pem.blocks(text, "CERTIFICATE")
+                            : List.of(text)) {
+                CertificateFactory.getInstance("X.509")
+                        .generateCertificates(
+                                new ByteArrayInputStream(
+                                        part.getBytes(StandardCharsets.ISO_8859_1)))
+                        .forEach(one -> all.add((X509Certificate) one));
+            }
+            return all;
         } catch (CertificateException e) {
             throw new CtlException(
                     file
@@ -116,18 +124,17 @@ record CompanyCa(List<X509Certificate> certificates) {
                                     Stream.of(List.of(own), intermediates, certificates)
                                             .flatMap(List::stream)
                                             .toList())));
+            var found =
+                    (PKIXCertPathBuilderResult) CertPathBuilder.getInstance("PKIX").build(search);
             List<X509Certificate> chain =
-                    CertPathBuilder.getInstance("PKIX")
-                            .build(search)
-                            .getCertPath()
-                            .getCertificates()
-                            .stream()
+                    found.getCertPath().getCertificates().stream()
                             .map(X509Certificate.class::cast)
                             .toList();
+            requireAcceptedByOpenSsl(chain, found.getTrustAnchor().getTrustedCert(), file);
             return chain.isEmpty() ? List.of(own) : chain;
-        } catch (GeneralSecurityException e) {
+        } catch (GeneralSecurityException | IOException e) {
             throw new CtlException(
-                    "no valid chain leads from the certificate in %s, which %s has signed, to the root %s. Add the files of the intermediate CAs, and check their dates"
+                    "no valid chain leads from the certificate in %s, which %s has signed, to the root %s. Add the files of the intermediate CAs, and check their dates and the names that they permit"
                             .formatted(
                                     file,
                                     own.getIssuerX500Principal(),
@@ -139,8 +146,7 @@ record CompanyCa(List<X509Certificate> certificates) {
         }
     }
 
-    private static void requireSuitsServer(X509Certificate own, Path file, Instant now)
-            throws CertificateParsingException {
+    private static void requireSuitsServer(X509Certificate own, Path file, Instant now) {
         if (!isValid(own, now)) {
             throw new CtlException(
                     "the certificate in %s is valid only from %s to %s. Check this machine's clock, or ask your CA for another"
@@ -149,20 +155,48 @@ record CompanyCa(List<X509Certificate> certificates) {
                                     own.getNotBefore().toInstant(),
                                     own.getNotAfter().toInstant()));
         }
-        List<String> purposes = own.getExtendedKeyUsage();
-        if (purposes != null && !purposes.contains(KeyPurposeId.id_kp_serverAuth.getId())) {
+        boolean[] uses = own.getKeyUsage();
+        if (uses != null && !uses[0]) {
             throw new CtlException(
                     "the certificate in "
                             + file
-                            + " isn't for a server. Ask your CA for one with the purpose serverAuth");
+                            + " isn't for a server. Ask your CA for one with the key usage digitalSignature");
         }
-        if (own.getPublicKey() instanceof RSAPublicKey rsa
-                ? rsa.getModulus().bitLength() < RSA_BITS
-                : !(own.getPublicKey() instanceof ECPublicKey)) {
+    }
+
+    /** PostgreSQL and libpq check more than Java does, and also apply the root's own limits. */
+    private static void requireAcceptedByOpenSsl(
+            List<X509Certificate> chain, X509Certificate root, Path file)
+            throws GeneralSecurityException, IOException {
+        List<X509Certificate> whole = Stream.concat(chain.stream(), Stream.of(root)).toList();
+        for (X509Certificate one : whole) {
+            String which = "%s in the chain of %s ".formatted(one.getSubjectX500Principal(), file);
+            List<String> purposes = one.getExtendedKeyUsage();
+            if (purposes != null && !purposes.contains(KeyPurposeId.id_kp_serverAuth.getId())) {
+                throw new CtlException(
+                        which + "isn't for a server. Ask your CA for the purpose serverAuth");
+            }
+            if (one.getPublicKey() instanceof RSAPublicKey rsa
+                    ? rsa.getModulus().bitLength() < RSA_BITS
+                    : !(one.getPublicKey() instanceof ECPublicKey)) {
+                throw new CtlException(
+                        which
+                                + "has a key that clients refuse. Use ECDSA, or RSA with at least 2048 bits");
+            }
+            if (!one.equals(root) && one.getSigAlgName().startsWith("SHA1")) {
+                throw new CtlException(
+                        which
+                                + "is signed with SHA-1, which PostgreSQL refuses. Ask your CA for SHA-256");
+            }
+        }
+        byte[] constraints = root.getExtensionValue(Extension.nameConstraints.getId());
+        X509CertSelector permitted = new X509CertSelector();
+        permitted.setNameConstraints(
+                constraints == null ? null : ASN1OctetString.getInstance(constraints).getOctets());
+        if (!permitted.match(whole.getFirst())) {
             throw new CtlException(
-                    "the certificate in "
-                            + file
-                            + " has a key that clients refuse. Use ECDSA, or RSA with at least 2048 bits");
+                    "the root doesn't permit all names in %s, which are %s. If it permits no addresses, give HAProxy a name with client_names in cluster.yml"
+                            .formatted(file, namesIn(whole.getFirst())));
         }
     }
 

@@ -40,6 +40,11 @@ public record CompanyCertificates(Path directory) {
         return directory.resolve("secrets/company-" + machine.name() + ".pem");
     }
 
+    /** Has the key for the certificate before the accepted one, so that an import can be undone. */
+    private Path previous(Machine machine) {
+        return directory.resolve("secrets/previous-" + machine.name() + ".pem");
+    }
+
     private Path root() {
         return directory.resolve("secrets/" + ROOT);
     }
@@ -159,6 +164,14 @@ public record CompanyCertificates(Path directory) {
         trust(authority);
         for (var one : next.entrySet()) {
             TlsIdentity identity = one.getValue();
+            if (keyIn(accepted(one.getKey()))
+                    .filter(key -> !key.equals(identity.key()))
+                    .isPresent()) {
+                Disk.write(
+                        previous(one.getKey()),
+                        Disk.read(accepted(one.getKey())),
+                        Disk.Access.PRIVATE);
+            }
             Disk.write(
                     accepted(one.getKey()),
                     identity.chainText() + identity.keyText(),
@@ -192,7 +205,9 @@ public record CompanyCertificates(Path directory) {
 
     private TlsIdentity withKey(
             List<X509Certificate> chain, Path file, Machine machine, List<Path> given) {
-        return Stream.concat(given.stream(), Stream.of(requestKey(machine), accepted(machine)))
+        return Stream.concat(
+                        given.stream(),
+                        Stream.of(requestKey(machine), accepted(machine), previous(machine)))
                 .flatMap(place -> keyIn(place).stream())
                 .map(key -> new TlsIdentity(chain, key))
                 .filter(CompanyCertificates::matches)

@@ -28,11 +28,12 @@ public record Description(
             boolean fastFailover,
             Defaults defaults,
             Optional<Adoption> adoption,
-            Volumes volumes,
+            DataPlaces volumes,
             EtcdAccount etcd,
             boolean companyCa) {
         public Options {
             backups = backups.map(path -> Path.of(Syntax.PATH.check("backups", path)).toString());
+            volumes.requireApartFrom(backups);
         }
     }
 
@@ -64,7 +65,7 @@ public record Description(
     public boolean hasIpv6() {
         return Stream.of(layout.networks(), clients.networks(), clients.haproxy().stream().toList())
                 .flatMap(List::stream)
-                .anyMatch(Networks::isIpv6);
+                .anyMatch(MemberNetworks::isIpv6);
     }
 
     /** How applications name HAProxy. Many companies' CAs sign no addresses. */

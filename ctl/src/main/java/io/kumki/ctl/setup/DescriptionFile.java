@@ -121,7 +121,7 @@ public final class DescriptionFile {
                         fields.flag("fast_failover"),
                         defaults(fields, text),
                         fields.optionalText("adopt").map(value -> Adoption.parse("adopt", value)),
-                        new Volumes(
+                        new DataPlaces(
                                 fields.optionalText("data_dir"), fields.optionalText("wal_dir")),
                         new EtcdAccount(
                                 fields.optionalText("etcd_user"),
@@ -231,7 +231,7 @@ public final class DescriptionFile {
     }
 
     private static String host(String address) {
-        return Networks.isIpv6(address) ? Template.quoted(address) : address;
+        return MemberNetworks.isIpv6(address) ? Template.quoted(address) : address;
     }
 
     private static String adoption(Description.Options options) {

@@ -113,7 +113,7 @@ public final class HaproxyFile {
                         ? cluster.layout().networks()
                         : cluster.clients().networks();
         return " resolvers system resolve-opts allow-dup-ip init-addr libc,none resolve-prefer "
-                + (networks.stream().allMatch(Networks::isIpv6) ? "ipv6" : "ipv4");
+                + (networks.stream().allMatch(MemberNetworks::isIpv6) ? "ipv6" : "ipv4");
     }
 
     private static String bind(Description cluster, Defaults.Choice choice, int port) {

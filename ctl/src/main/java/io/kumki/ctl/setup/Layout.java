@@ -52,7 +52,7 @@ public record Layout(
         requireDistinct(all);
         for (Machine machine : machines) {
             if (!machine.isNamed()) {
-                Networks.requireInside(networks, machine);
+                MemberNetworks.requireInside(networks, machine);
             }
         }
         SiteLayout.requireAllOrNone(all);
@@ -145,16 +145,21 @@ public record Layout(
                         withEtcdOn(servers, given),
                         witness.map(machine -> machine.withEtcd(true)),
                         List.of(),
-                        networks.isEmpty() ? Networks.extended(networks, given) : networks,
+                        networks.isEmpty() ? MemberNetworks.extended(networks, given) : networks,
                         externalEtcd);
-        witness.ifPresent(Machine::lookUp);
-        given.forEach(machine -> Networks.requireInside(layout.networks(), machine));
+        layout.all().forEach(layout::requireOwnAddress);
+        given.forEach(machine -> MemberNetworks.requireInside(layout.networks(), machine));
         return layout;
     }
 
     /** The present networks, and those of the machines outside them. Looks up host names. */
     public List<String> networksWith(List<Machine> others) {
-        return Networks.extended(networks, others);
+        return MemberNetworks.extended(networks, others);
+    }
+
+    /** Looks up host names. */
+    public void requireOwnAddress(Machine machine) {
+        MemberNetworks.requireOwnAddress(machine, all());
     }
 
     /** The members and the witness. */

@@ -30,7 +30,11 @@ public enum Syntax {
             Syntax.HOST_NAME + "|" + Syntax.IPV6,
             "a host name or an IP address, such as db.example.com"),
     ETCD_URL(
-            "https?://(" + Syntax.HOST_NAME + "|\\[" + Syntax.IPV6 + "]):[1-9]\\d{0,4}",
+            "https?://("
+                    + Syntax.HOST_NAME
+                    + "|\\["
+                    + Syntax.IPV6
+                    + "]):(?!6553[6-9]|655[4-9]\\d|65[6-9]\\d\\d|6[6-9]\\d{3}|[7-9]\\d{4})[1-9]\\d{0,4}",
             "a URL with a port, such as https://10.0.0.7:2379 or https://[fd00::7]:2379"),
     ETCD_USER("[\\w.@+-]{1,255}", "a name of letters, digits and . _ - + @"),
     PATH(

@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.ctl.install.machine.ClusterAccessRules;
 import io.kumki.ctl.install.machine.LocalSoftware;
 import io.kumki.ctl.setup.Clients;
+import io.kumki.ctl.setup.DataPlaces;
 import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.EtcdAccount;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
-import io.kumki.ctl.setup.Volumes;
 import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -140,7 +140,7 @@ class CitusInstallationTest {
                         false,
                         new Defaults(Edition.NEWEST),
                         Optional.empty(),
-                        new Volumes(Optional.empty(), Optional.empty()),
+                        new DataPlaces(Optional.empty(), Optional.empty()),
                         new EtcdAccount(Optional.empty(), Optional.empty()),
                         false),
                 Revision.first());

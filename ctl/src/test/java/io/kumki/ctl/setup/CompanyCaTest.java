@@ -121,11 +121,16 @@ class CompanyCaTest {
         assertThat(place.install("a")).doesNotContain("Warning");
         assertThat(installed("company.key")).isEqualTo(first);
 
+        Files.copy(file("a.crt"), file("first.crt"));
         sign("a");
         openssl("x509 -in a.crt -outform DER -out a.cer");
         place.succeed(importing("a.cer"));
         assertThat(place.install("a")).doesNotContain("Warning");
         assertThat(installed("company.key")).isNotEqualTo(first);
+
+        place.succeed(importing("first.crt"));
+        assertThat(place.install("a")).doesNotContain("Warning");
+        assertThat(installed("company.key")).isEqualTo(first);
     }
 
     @Test
@@ -134,6 +139,11 @@ class CompanyCaTest {
         finished("all", "rsa:2048", "subjectAltName=DNS:*.example.com");
         openssl(
                 "crl2pkcs7 -nocrl -certfile root.crt -certfile all.crt -certfile issuing.crt -out all.p7b");
+
+        // as Windows writes it
+        Files.writeString(
+                file("all.p7b"),
+                Disk.read(file("all.p7b")).replace("PKCS7", "CERTIFICATE").replace("\n", "\r\n"));
 
         place.succeed(importing("all.key all.p7b"));
 
@@ -162,6 +172,10 @@ class CompanyCaTest {
                 "rsa:2048 |"
                         + NAMES
                         + " -addext extendedKeyUsage=clientAuth | x.crt x.key issuing.crt | isn't for a server",
+                "rsa:2048 |" + NAMES + " -sha1 | x.crt x.key issuing.crt | signed with SHA-1",
+                "rsa:2048 |"
+                        + NAMES
+                        + " -addext keyUsage=nonRepudiation | x.crt x.key issuing.crt | digitalSignature",
                 "rsa:2048 | subjectAltName=DNS:db7.example.com | x.crt x.key issuing.crt | [db7.example.com], so it suits none",
                 "rsa:2048 | subjectAltName=DNS:db1.example.com | x.crt x.key issuing.crt | lacks [127.0.0.1]"
             },
@@ -214,6 +228,47 @@ class CompanyCaTest {
 
         assertThat(place.install(place.file("pg-1"), "--replace-certificates").exitCode()).isZero();
         assertThat(installed("node.key")).isEqualTo(place.bundle("pg-1").node().key());
+    }
+
+    @Test
+    void theMachinesOwnFilesOutlastABundleWithNothingNew() throws Exception {
+        init(EC, "");
+        finished("company", EC, NAMES);
+        sign("a");
+        place.succeed(importing("a.crt issuing.crt"));
+        place.install("a");
+        createCa("next", "next-issuing", EC);
+        Files.writeString(
+                file("company-ca.crt"), Disk.read(file("root.crt")) + Disk.read(file("next.crt")));
+        put("company-ca.crt", true);
+        place.succeed("certificates renew");
+        place.install("a");
+        assertThat(Pem.certificates(installed("company-ca.crt"))).hasSize(2);
+        put("company.crt", true);
+        put("company.key", true);
+
+        place.succeed("certificates renew");
+
+        assertThat(place.install("a")).contains("company.crt stays");
+        assertThat(installed("company.key")).isEqualTo(Disk.read(file("company.key")));
+    }
+
+    @Test
+    void theRootsOwnLimitsCount() throws Exception {
+        init(EC, "");
+        openssl(
+                "req -x509 -key root.key -subj /CN=root -out narrow.crt -addext nameConstraints=permitted;DNS:example.com,excluded;IP:0.0.0.0/0.0.0.0");
+        sign("a");
+
+        place.refuses(
+                "doesn't permit all names",
+                () -> place.run(importing("--company-ca narrow.crt a.crt issuing.crt")));
+
+        Workplace.edit(
+                file("shop/cluster.yml"), "client_names: .*", "client_names: [shop.example.com]");
+        place.succeed("certificates renew");
+        sign("a");
+        place.succeed(importing("--company-ca narrow.crt a.crt issuing.crt"));
     }
 
     private void put(String name, boolean throughLink) throws IOException {

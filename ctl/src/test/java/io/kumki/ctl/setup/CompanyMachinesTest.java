@@ -113,6 +113,8 @@ class CompanyMachinesTest {
                     a=db1.example.com b=db2.example.com --witness w=db9.example.com | db9.example.com of w
                     a=db9.example.com --members-network 10.0.0.0/24 | db9.example.com of a
                     a=both.example.com --members-network 10.0.4.0/24 | fd00:0:0:4:0:0:0:4 of a=both.example.com is outside
+                    a=db1.example.com b=10.0.0.1 | have the same address
+                    a=10.0.0.1 --etcd http://e:65536 | 'http://e:65536'
                     a=db1 | 'db1', but must be a machine's IP address or full host name
                     a=10.0.0.256 | '10.0.0.256'
                     a=fd00:::1 | 'fd00:::1'
@@ -144,6 +146,21 @@ class CompanyMachinesTest {
         place.refuses(
                 "db9.example.com of pg-4",
                 () -> place.run("machine add pg-4=db9.example.com --replaces pg-3"));
+    }
+
+    @Test
+    void aNewMachineNeedsItsOwnAddress() throws IOException {
+        place.init();
+
+        place.refuses("have the same address", () -> place.run("machine add pg-4=db2.example.com"));
+        place.succeed("machine add pg-4=db2.example.com --replaces pg-2");
+    }
+
+    @Test
+    void theBackupsStayOutsideTheData() throws IOException {
+        place.refuses(
+                "neither may contain",
+                () -> place.run("init shop a=10.0.0.1 --backups /srv/data/shop/backups" + VOLUMES));
     }
 
     @Test

@@ -40,10 +40,7 @@ final class LocalAccessRules {
         }
         // a standby's file doesn't show which clients it would admit as the leader
         List<HbaLine> leaders = HbaLine.parse(config.pgHba());
-        boolean byRole =
-                config.pgHbaOfAllRoles().size() > 1
-                        && !leaders.isEmpty()
-                        && !config.parameters().containsKey("hba_file");
+        boolean byRole = config.hasLeadersOwnRules();
         boolean includes = leaders.stream().anyMatch(HbaLine::readsOtherFile);
         if (byRole && includes && !primary) {
             return Optional.empty();

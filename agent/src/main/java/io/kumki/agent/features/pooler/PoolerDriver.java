@@ -83,7 +83,7 @@ final class PoolerDriver {
     private final Problems problems;
     private final PoolerProcess process;
     private final DumpWatch dumps;
-    private final NameWatch names;
+    private final TargetLookup names;
     private final Background thread =
             new Background(
                     Executors.newSingleThreadExecutor(
@@ -121,7 +121,7 @@ final class PoolerDriver {
         this.directory = directory;
         this.topic = topic;
         this.clock = clock;
-        this.names = new NameWatch(clock, () -> goal.flatMap(Goal::target), this::pass);
+        this.names = new TargetLookup(clock, () -> goal.flatMap(Goal::target), this::pass);
         this.problems = problems;
         this.dumps = new DumpWatch(topic, problems);
         this.process = processes.apply(directory, () -> clock.execute(this::pass));

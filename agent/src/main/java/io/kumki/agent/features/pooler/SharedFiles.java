@@ -280,8 +280,9 @@ final class SharedFiles {
     private void readRules(Inputs in) throws IOException, SQLException {
         Optional<Path> file = server.hbaFile();
         // clients reach the leader, so a standby's own rules must not admit them
-        boolean sameInEveryRole = in.postgres().pgHbaOfAllRoles().size() == 1;
-        if (sameInEveryRole && in.serverStart().isPresent() && file.isPresent()) {
+        if (!in.postgres().hasLeadersOwnRules()
+                && in.serverStart().isPresent()
+                && file.isPresent()) {
             rules.ofRunningServer(in.postgres(), file.get());
         } else {
             rules.ofStoppedServer(in.postgres(), file, in.reserve());

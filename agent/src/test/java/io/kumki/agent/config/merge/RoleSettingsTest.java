@@ -94,6 +94,19 @@ class RoleSettingsTest {
                 .contains("the role primary has no list");
     }
 
+    /** Otherwise the pooler would miss each later edit of that file. */
+    @Test
+    void aLeaderWithoutAListIsJudgedByItsFile() throws Exception {
+        String replica = "pg_hba_replica: ['" + ALL + "']";
+
+        assertThat(merge(replica, "").postgres().hasLeadersOwnRules()).isFalse();
+        assertThat(
+                        merge(replica, "postgresql: {pg_hba: [host all all all reject]}")
+                                .postgres()
+                                .hasLeadersOwnRules())
+                .isTrue();
+    }
+
     @Test
     void rulesThatWouldStopReplicationAfterAFailoverGetAWarning() throws Exception {
         String dynamic =

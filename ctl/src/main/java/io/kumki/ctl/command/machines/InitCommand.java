@@ -6,6 +6,7 @@ import io.kumki.ctl.setup.ClientFiles;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.ClusterDirectory;
 import io.kumki.ctl.setup.Credentials;
+import io.kumki.ctl.setup.DataPlaces;
 import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
@@ -15,7 +16,6 @@ import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Syntax;
-import io.kumki.ctl.setup.Volumes;
 import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -249,7 +249,7 @@ public final class InitCommand extends SetupCommand {
                                 Defaults.ofNewCluster(chosen, applications),
                                 Optional.ofNullable(adopt)
                                         .map(text -> Adoption.parse("--adopt", text)),
-                                new Volumes(
+                                new DataPlaces(
                                         Optional.ofNullable(dataDir), Optional.ofNullable(walDir)),
                                 new EtcdAccount(
                                         Optional.ofNullable(etcdUser),

@@ -157,12 +157,11 @@ public final class InstallCommand extends SetupCommand {
                 root == null
                         ? InstalledFiles.HERE
                         : new InstalledFiles(root.toAbsolutePath().normalize());
+        ForeignCertificates foreign = new ForeignCertificates(target, session());
         Installation installer =
                 Installation.of(
                         session(),
-                        replaceCertificates
-                                ? bundle
-                                : new ForeignCertificates(target, session()).keptIn(bundle),
+                        replaceCertificates ? bundle : foreign.keptIn(bundle),
                         new InstallRequest(
                                 Optional.ofNullable(binDir),
                                 Optional.ofNullable(dataDir),
@@ -174,6 +173,7 @@ public final class InstallCommand extends SetupCommand {
         Duration limit = Duration.ofSeconds(timeoutSeconds);
         if (root != null) {
             installer.writeBelow(root);
+            foreign.remember(bundle);
         } else if (check) {
             installer.checkOnly();
         } else {
@@ -183,6 +183,7 @@ public final class InstallCommand extends SetupCommand {
                 installer.install(consents(), limit);
             } finally {
                 InstalledFiles.HERE.keepWhilePending(bundle);
+                foreign.remember(bundle);
             }
         }
     }

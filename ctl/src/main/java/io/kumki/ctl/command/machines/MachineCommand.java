@@ -84,8 +84,12 @@ public final class MachineCommand extends CtlCommand {
         @Override
         protected void run() throws IOException {
             Machine machine = Machine.parse(given);
-            machine.lookUp();
-            Relocation change = relocate(layout -> changed(layout, machine));
+            Relocation change =
+                    relocate(layout -> {
+                        Layout next = changed(layout, machine);
+                        next.requireOwnAddress(machine);
+                        return next;
+                    });
             print(numbered(witness ? witnessSteps(change) : steps(change, machine)));
             if (replaces != null) {
                 print(STILL_VALID);

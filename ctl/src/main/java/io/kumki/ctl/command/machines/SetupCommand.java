@@ -90,6 +90,9 @@ abstract class SetupCommand extends CtlCommand {
         print(
                 "Your CA's certificate for %s ends at %s. The next request is %s."
                         .formatted(name, own.validUntil(), request));
+        if (own.validUntil().isBefore(session().clock().instant())) {
+            console().printError("Warning: that certificate has expired. Import a new one.");
+        }
         List<String> lacking =
                 CompanyCertificates.lacking(bundle.cluster(), bundle.machine(), own.own());
         if (!lacking.isEmpty()) {

@@ -3,7 +3,7 @@ package io.kumki.ctl.install.machine;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Machine;
-import io.kumki.ctl.setup.Networks;
+import io.kumki.ctl.setup.MemberNetworks;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.stream.Stream;
@@ -55,7 +55,7 @@ final class CitusRules {
     private static Stream<String> workers(List<Machine> machines) {
         return machines.stream()
                 .filter(Machine::isWorker)
-                .map(worker -> Networks.only(worker.address()));
+                .map(worker -> MemberNetworks.only(worker.address()));
     }
 
     private static List<String> admitting(Description cluster, Stream<String> networks) {

@@ -2,10 +2,10 @@ package io.kumki.ctl.install.machine;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Adoption;
+import io.kumki.ctl.setup.DataPlaces;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Syntax;
-import io.kumki.ctl.setup.Volumes;
 import java.util.Optional;
 
 /**
@@ -78,8 +78,8 @@ public record InstallRequest(
 
     /** Without {@code --data-dir}, a new machine takes the place that the description records. */
     public InstallRequest placed(Description cluster) {
-        Volumes recorded = cluster.options().volumes();
-        return withDataDir(new Volumes(dataDir.or(recorded::data), recorded.wal()).data());
+        DataPlaces recorded = cluster.options().volumes();
+        return withDataDir(new DataPlaces(dataDir.or(recorded::data), recorded.wal()).data());
     }
 
     /** In a recovery all machines begin together, also those that were added later. */

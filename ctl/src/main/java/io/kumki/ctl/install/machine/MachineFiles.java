@@ -8,7 +8,7 @@ import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.MachineBundle;
-import io.kumki.ctl.setup.Networks;
+import io.kumki.ctl.setup.MemberNetworks;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
@@ -336,7 +336,9 @@ public record MachineFiles(
                                 : machine.etcdUrl() + ",https://127.0.0.1:2379")
                 .with(
                         "any_source",
-                        machine.isNamed() || Networks.isIpv6(machine.address()) ? ANY_SOURCE : "")
+                        machine.isNamed() || MemberNetworks.isIpv6(machine.address())
+                                ? ANY_SOURCE
+                                : "")
                 .with("client_url", machine.etcdUrl())
                 .with("servers", etcdServers(start))
                 .with("state", start.joins() ? "existing" : "new")

@@ -5,7 +5,7 @@ import io.kumki.ctl.install.system.Ports;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.MachineBundle;
-import io.kumki.ctl.setup.Networks;
+import io.kumki.ctl.setup.MemberNetworks;
 import io.kumki.dcs.etcd.ServiceRecords;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -48,8 +48,8 @@ public final class MachineNetwork {
         }
         if (machine.isNamed() && bundle instanceof Bundle) {
             List<String> networks = bundle.cluster().layout().networks();
-            Networks.requireInside(networks, machine);
-            if (own.stream().noneMatch(address -> Networks.contain(networks, address))) {
+            MemberNetworks.requireInside(networks, machine);
+            if (own.stream().noneMatch(address -> MemberNetworks.contain(networks, address))) {
                 throw new CtlException(
                         "this machine has no address in the members' networks %s. See \"Change the networks\" in docs/tasks/machines.md"
                                 .formatted(networks));

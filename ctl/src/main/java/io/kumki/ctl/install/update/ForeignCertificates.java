@@ -7,18 +7,26 @@ import io.kumki.ctl.session.Session;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Credentials.Names;
+import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.MachineBundle;
 import io.kumki.ctl.setup.WitnessBundle;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Keeps a valid certificate on this machine that Kumki's CAs haven't signed. The operator, or the
- * company's automation, has put it there. Only a newer one from such a CA takes its place.
+ * company's automation, has put it there. Only a newer import takes its place. A CA that they have
+ * added stays too.
  */
 public record ForeignCertificates(InstalledFiles files, Session session) {
+
+    /** The certificates of the last bundle, whether or not they were used. */
+    private static final Path OFFERED = Path.of("/etc/kumki/installed/certificates");
 
     /** The bundle, with the machine's own certificates where those stay. */
     public MachineBundle keptIn(MachineBundle offered) {
@@ -46,19 +54,35 @@ public record ForeignCertificates(InstalledFiles files, Session session) {
         };
     }
 
+    /** Call it after an installation, so that the next one can tell what the operator has added. */
+    public void remember(MachineBundle offered) throws IOException {
+        if (files.isRecordedAs(offered)
+                && files.recorded().revision().equals(offered.cluster().revision())) {
+            files.write(
+                    OFFERED,
+                    String.join(
+                            "",
+                            offered.tlsFiles().values().stream()
+                                    .flatMap(text -> Pem.blocks(text, "CERTIFICATE").stream())
+                                    .toList()),
+                    Disk.Access.PUBLIC);
+        }
+    }
+
     private Credentials chosen(Names names, Credentials offered) {
         Optional<Credentials> found = installed(names);
-        if (found.isEmpty() || offered.certificate().isEmpty()) {
+        if (offered.authorities().isEmpty()
+                || (offered.certificate().isEmpty() && found.isPresent())) {
             // the agent's file still names what a bundle has dropped
             return found.orElse(offered);
         }
-        Credentials present = found.get();
-        List<X509Certificate> trusted = certificates(names.authorities());
-        if (present.isGenerated()
-                || present.validUntil().isBefore(session.clock().instant())
-                || !(offered.isGenerated() || present.validFrom().isAfter(offered.validFrom()))) {
-            return offered.isGenerated() ? offered.trustingForeign(trusted) : offered;
+        List<X509Certificate> trusted = certificates(text(names.authorities()));
+        List<X509Certificate> earlier = certificates(files.text(OFFERED));
+        if (found.filter(present -> stays(present, offered, earlier)).isEmpty()) {
+            return offered.trustingForeign(
+                    trusted.stream().filter(ca -> !earlier.contains(ca)).toList());
         }
+        Credentials present = found.orElseThrow();
         session.console()
                 .printError(
                         "Warning: your own certificate %s stays. It ends at %s. To take the bundle's instead, add --replace-certificates."
@@ -69,6 +93,20 @@ public record ForeignCertificates(InstalledFiles files, Session session) {
                 .trustingForeign(trusted);
     }
 
+    private boolean stays(Credentials present, Credentials offered, List<X509Certificate> earlier) {
+        Instant now = session.clock().instant();
+        if (present.isGenerated()
+                || present.validUntil().isBefore(now)
+                || present.own().equals(offered.own())) {
+            return false;
+        }
+        return offered.isGenerated()
+                || offered.validUntil().isBefore(now)
+                || (!earlier.contains(present.own())
+                        && (earlier.contains(offered.own())
+                                || present.validFrom().isAfter(offered.validFrom())));
+    }
+
     private Optional<Credentials> installed(Names names) {
         return Optional.of(
                         new Credentials(
@@ -76,13 +114,13 @@ public record ForeignCertificates(InstalledFiles files, Session session) {
                                 text(names.certificate()),
                                 text(names.key())))
                 .filter(present ->
-                        !certificates(names.certificate()).isEmpty() && !present.key().isEmpty());
+                        !certificates(present.certificate()).isEmpty() && !present.key().isEmpty());
     }
 
     /** A damaged file has none, and so gets replaced. */
-    private List<X509Certificate> certificates(String name) {
+    private static List<X509Certificate> certificates(String pem) {
         try {
-            return Pem.certificates(text(name));
+            return Pem.certificates(pem);
         } catch (CertificateException _) {
             return List.of();
         }

@@ -7,6 +7,7 @@ import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.ClusterDirectory;
+import io.kumki.ctl.setup.DataPlaces;
 import io.kumki.ctl.setup.Defaults;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.EtcdAccount;
@@ -14,7 +15,6 @@ import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
-import io.kumki.ctl.setup.Volumes;
 import io.kumki.dcs.cluster.Edition;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -123,7 +123,7 @@ class SiteSettingsTest {
                                 false,
                                 new Defaults(Edition.NEWEST),
                                 Optional.empty(),
-                                new Volumes(Optional.empty(), Optional.empty()),
+                                new DataPlaces(Optional.empty(), Optional.empty()),
                                 new EtcdAccount(Optional.empty(), Optional.empty()),
                                 false),
                         Revision.first());

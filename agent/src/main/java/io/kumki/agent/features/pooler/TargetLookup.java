@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
  * Gives PgBouncer the last address of its server while the name server fails, because PgBouncer
  * forgets it. On the loop's context.
  */
-final class NameWatch {
-    private static final Logger LOG = LoggerFactory.getLogger(NameWatch.class);
+final class TargetLookup {
+    private static final Logger LOG = LoggerFactory.getLogger(TargetLookup.class);
 
     /** PgBouncer remembers an address for 2 s, and then waits 3 s for a connection. */
     private static final Duration INTERVAL = Duration.ofSeconds(1);
@@ -32,7 +32,7 @@ final class NameWatch {
     /**
      * @param target empty while no pooler runs, which ends the watch
      */
-    NameWatch(LoopClock clock, Supplier<Optional<Target>> target, Runnable changed) {
+    TargetLookup(LoopClock clock, Supplier<Optional<Target>> target, Runnable changed) {
         this.clock = clock;
         this.target = target;
         this.changed = changed;

@@ -5,12 +5,13 @@ import io.kumki.dcs.cluster.IpNetwork;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** The members' networks, as texts such as {@code 10.0.0.0/24} and {@code fd00::/64}. */
-public final class Networks {
+public final class MemberNetworks {
 
-    private Networks() {}
+    private MemberNetworks() {}
 
     public static boolean isIpv6(String networkOrAddress) {
         return networkOrAddress.contains(":");
@@ -40,6 +41,28 @@ public final class Networks {
                                                 : machine,
                                         networks));
             }
+        }
+    }
+
+    /** Two names, or a name and an address, may mean one machine. */
+    static void requireOwnAddress(Machine added, List<Machine> all) {
+        List<InetAddress> own = added.lookUp();
+        for (Machine other : all) {
+            if (!other.name().equals(added.name())
+                    && !Collections.disjoint(own, addressesIfKnown(other))) {
+                throw new CtlException(
+                        "%s and %s have the same address. Each needs its own"
+                                .formatted(added, other));
+            }
+        }
+    }
+
+    /** A lost machine's name may be gone. */
+    private static List<InetAddress> addressesIfKnown(Machine machine) {
+        try {
+            return machine.lookUp();
+        } catch (CtlException _) {
+            return List.of();
         }
     }
 
