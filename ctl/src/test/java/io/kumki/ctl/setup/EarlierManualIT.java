@@ -69,6 +69,11 @@ class EarlierManualIT {
     private static final Difference VOLUME =
             new Difference("\\+file .*/volume.conf", "the agent waits for the volume of its data");
 
+    private static final Difference CERTIFICATES =
+            new Difference(
+                    "\\+file etc/kumki/installed/certificates",
+                    "a later installation keeps what the operator has added");
+
     private static final Map<String, List<Difference>> INTENDED =
             Map.of(
                     SIX,
@@ -78,6 +83,7 @@ class EarlierManualIT {
                             CHECKS,
                             COMPRESSION,
                             VOLUME,
+                            CERTIFICATES,
                             new Difference(
                                     "\\+connections.env HAPROXY_JDBC_URL=.*", "a new variable"),
                             new Difference(
@@ -94,6 +100,7 @@ class EarlierManualIT {
                             CHECKS,
                             COMPRESSION,
                             VOLUME,
+                            CERTIFICATES,
                             new Difference(
                                     "\\+connections.env (HAPROXY_\\w+_URL|BATCH_URL|\\w+_WITH_TIMEOUT)=.*",
                                     "new variables"),

@@ -30,7 +30,7 @@ record SeparateWal(Path link, Path target, DataShelf home) {
 
     /** The agent's own entries in a WAL directory. */
     private static final List<String> OWN =
-            List.of(KumkiFile.OWNER.text(), KumkiFile.NEW_COPY.text());
+            List.of(KumkiFile.OWNER.text(), KumkiFile.NEW_COPY.text(), KumkiFile.INHERITED.text());
 
     /** Empty if the WAL is inside {@code data}. */
     static Optional<SeparateWal> of(Path data) throws IOException {
