@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.bootstrap.CustomBootstrap;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.health.HealthWatch;
+import io.kumki.agent.postgres.health.MonitoringQuery;
 import io.kumki.agent.postgres.health.ServerObserver;
 import io.kumki.agent.postgres.health.StallWatch;
 import io.kumki.agent.postgres.health.WalPosition;
@@ -167,8 +168,11 @@ final class ServerOperations {
     LocalServer observe() throws IOException, InterruptedException {
         covered.kill();
         rejoin.look();
+        LocalServer observed = observer.observe();
+        boolean archives =
+                observer.lastReading().map(MonitoringQuery.Reading::archives).orElse(true);
         LocalServer seen =
-                health.examined(observer.observe())
+                health.examined(observed, archives)
                         .withClientsHeldOff(configuration.clientsHeldOff());
         if (seen.clientsHeldOff() && observer.shutOut()) {
             LOG.atError()
@@ -326,7 +330,7 @@ final class ServerOperations {
         Optional<String> ended = survivor.barsStart();
         return ended.isPresent()
                 ? new OperationResult.Failed(ended.get())
-                : start(new Role.Primary(), limit, cancellation);
+                : start(new Role.Primary(), List.of(), limit, cancellation);
     }
 
     /**
@@ -401,11 +405,6 @@ final class ServerOperations {
         OperationResult result = start(role, arguments, limit, cancellation);
         following.wrote(target);
         return result;
-    }
-
-    private OperationResult start(Role role, Duration limit, Cancellation cancellation)
-            throws IOException, InterruptedException {
-        return start(role, List.of(), limit, cancellation);
     }
 
     private OperationResult start(

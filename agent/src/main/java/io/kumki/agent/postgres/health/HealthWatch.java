@@ -50,11 +50,15 @@ public final class HealthWatch {
         }
     }
 
-    public LocalServer examined(LocalServer server) {
+    /**
+     * @param archives false if {@code archive_mode} is off. The marks in {@code archive_status}
+     *     then mean nothing, and the crash recovery before a rewind leaves some
+     */
+    public LocalServer examined(LocalServer server, boolean archives) {
         if (server.answer().isPresent()) {
             crashes.answers(clock.getAsLong());
         }
-        if (server.primary()) {
+        if (server.primary() && archives) {
             archiver.look(installation.walDirectory(), clock.getAsLong());
         } else if (new ArchiveBacklog(installation.dataDir()).exists()) {
             archiver.look(

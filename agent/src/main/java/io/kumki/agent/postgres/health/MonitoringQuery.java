@@ -101,6 +101,7 @@ public final class MonitoringQuery {
                   CASE WHEN r.recovery THEN current_setting('primary_conninfo') END AS set_conninfo,
                   CASE WHEN r.recovery THEN current_setting('primary_slot_name') END AS set_slot,
                   current_setting('synchronous_standby_names') AS sync_names,
+                  current_setting('archive_mode') <> 'off' AS archives,
                   CASE WHEN NOT r.recovery THEN
                     (SELECT wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay') FROM activity
                      WHERE backend_type = 'checkpointer') END AS checkpointer_idle,
@@ -141,6 +142,7 @@ public final class MonitoringQuery {
      * @param receiverConninfo the WAL receiver's connection string, empty if none runs
      * @param clockAhead how far this machine's clock is ahead of the sender's; empty if unknown
      * @param watchedPid a primary's checkpointer, or a WAL receiver that streams; 0 without one
+     * @param archives false if {@code archive_mode} is off
      */
     public record Reading(
             Answer answer,
@@ -148,12 +150,19 @@ public final class MonitoringQuery {
             String setSlot,
             Optional<String> receiverConninfo,
             Optional<Duration> clockAhead,
-            long watchedPid) {
+            long watchedPid,
+            boolean archives) {
 
         /** A copy with another answer. */
         Reading with(Answer other) {
             return new Reading(
-                    other, setConninfo, setSlot, receiverConninfo, clockAhead, watchedPid);
+                    other,
+                    setConninfo,
+                    setSlot,
+                    receiverConninfo,
+                    clockAhead,
+                    watchedPid,
+                    archives);
         }
     }
 
@@ -211,7 +220,8 @@ public final class MonitoringQuery {
                     "",
                     Optional.empty(),
                     Optional.empty(),
-                    row.getLong("watched_pid"));
+                    row.getLong("watched_pid"),
+                    row.getBoolean("archives"));
         }
         Optional<String> receiverConninfo = Optional.ofNullable(row.getString("receiver_conninfo"));
         int receiverTimeline = row.getInt("receiver_timeline");
@@ -235,7 +245,8 @@ public final class MonitoringQuery {
                 text(row, "set_slot"),
                 receiverConninfo,
                 clockAhead(row),
-                row.getLong("watched_pid"));
+                row.getLong("watched_pid"),
+                row.getBoolean("archives"));
     }
 
     private static Optional<Duration> clockAhead(ResultSet row) throws SQLException {

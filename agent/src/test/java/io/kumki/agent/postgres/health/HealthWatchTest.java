@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.Situations;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.time.InstantSource;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -51,6 +53,18 @@ class HealthWatchTest {
         assertThat(triedToWrite()).isFalse();
     }
 
+    @Test
+    void aMarkedSegmentWaitsOnlyIfThePrimaryArchives() throws IOException {
+        Path marks = Files.createDirectories(fixture.dataDir().resolve("pg_wal/archive_status"));
+        Files.setLastModifiedTime(
+                Files.createFile(marks.resolve("000000010000000000000005.ready")),
+                FileTime.fromMillis(1));
+        LocalServer primary = Situations.leader().get().server();
+
+        assertThat(watch.examined(primary, true).health().archiveBacklog()).isPositive();
+        assertThat(watch.examined(primary, false).health().archiveBacklog()).isZero();
+    }
+
     private boolean triedToWrite() {
         LocalServer died =
                 new LocalServer(
@@ -72,7 +86,7 @@ class HealthWatchTest {
                         LocalServer.Postmaster.STOPPED,
                         Optional.empty(),
                         new TreeMap<>());
-        return watch.examined(died)
+        return watch.examined(died, true)
                 .health()
                 .ended()
                 .filter(cause -> cause.text().contains("takes no file"))
