@@ -13,6 +13,9 @@ public final class SystemCallException extends IOException {
     /** Another process holds the lock. */
     public static final int EWOULDBLOCK = 11;
 
+    /** There is no such process. */
+    public static final int ESRCH = 3;
+
     /** A signal interrupted the call. */
     static final int EINTR = 4;
 

@@ -40,6 +40,11 @@ public final class ChildWatch {
     private void await(long pid) throws SystemCallException, InterruptedException {
         try (ProcessExit exit = ProcessExit.of(pid)) {
             exit.await();
+        } catch (SystemCallException e) {
+            // the process may have ended before this thread began
+            if (e.errno() != SystemCallException.ESRCH) {
+                throw e;
+            }
         }
         listener.run();
     }

@@ -24,4 +24,17 @@ class ChildWatchTest {
         assertThat(reports.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
         assertThat(reports.tryAcquire(100, TimeUnit.MILLISECONDS)).isFalse();
     }
+
+    @Test
+    void reportsAProcessThatHasEndedAlready() throws IOException, InterruptedException {
+        Process child = new ProcessBuilder("true").start();
+        child.waitFor();
+        Semaphore reports = new Semaphore(0);
+        ChildWatch watch = new ChildWatch();
+        watch.listen(reports::release);
+
+        watch.follow(child.pid());
+
+        assertThat(reports.tryAcquire(30, TimeUnit.SECONDS)).isTrue();
+    }
 }
