@@ -57,11 +57,6 @@ services:
       POSTGRES_DB: app
       SETUP_OWNER: app
       SETUP_OWNER_PASSWORD_FILE: /run/secrets/app_password
-      # From .env, for a recovery (README.md).
-      FROM_BACKUP_MODE:
-      FROM_BACKUP_TIME:
-      FROM_BACKUP_TIMELINE:
-      FROM_BACKUP_ACCEPT_GAP:
     secrets: [ca.crt, node.crt, node.key, app_password]
     volumes:
       - backups:/var/lib/pgbackrest
