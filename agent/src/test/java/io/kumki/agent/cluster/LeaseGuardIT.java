@@ -133,12 +133,11 @@ class LeaseGuardIT {
     }
 
     private static long awaitGuard(TestNode node, Optional<Long> other) {
-        Await.until(
+        return Await.value(
                 "a lease guard other than " + other,
                 LIMIT,
-                () -> node.guard().isPresent() && !node.guard().equals(other),
+                () -> node.guard().filter(pid -> !other.equals(Optional.of(pid))),
                 node::logTail);
-        return node.guard().orElseThrow();
     }
 
     private static long residentKb(long pid) throws IOException {

@@ -61,7 +61,9 @@ class RestoreHangsIT {
 
     @Test
     void aNewAgentStopsAndRepeatsAPromotionThatHangs() throws Exception {
-        try (TestCluster cluster = TestCluster.start(1, TestCluster.Settings.USUAL)) {
+        // The lease must outlast the new agent's start, or the lease guard stops the server.
+        var longLease = new TestCluster.Settings(120, 2, 5, "", "");
+        try (TestCluster cluster = TestCluster.start(1, longLease)) {
             TestNode leader = cluster.nodes.getFirst();
             TestNode node = cluster.addNode("n2");
             Path pid = cluster.home().resolve("restore-pid");
@@ -73,6 +75,10 @@ class RestoreHangsIT {
             cluster.awaitHealthy();
             assertThat(leader.stop()).isZero();
             Await.until("the hanging promotion", LIMIT, () -> Files.exists(pid), cluster::describe);
+            // The server would give up on the command after 15 s, and finish its promotion.
+            String startup =
+                    node.query("SELECT pid FROM pg_stat_activity WHERE backend_type = 'startup'");
+            TestNode.signal("STOP", Long.parseLong(startup));
 
             node.killAgent();
             node.start();
