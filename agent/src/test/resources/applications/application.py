@@ -1,6 +1,7 @@
 """What the Python applications share. Framework.java describes their arguments and their output."""
 import os
 import random
+import runpy
 import sys
 import threading
 import time
@@ -9,10 +10,15 @@ import uuid
 CHECKS = sys.argv[1] == "check"
 POOLED = "pooled" in sys.argv
 ADVISED = "advised" in sys.argv
+SNIPPET = os.environ.get("SNIPPET")
 
 
 def say(*words):
     os.write(1, (" ".join(" ".join(map(str, words)).split()) + "\n").encode())
+
+
+def from_snippet(name):
+    return runpy.run_path(SNIPPET)[name]
 
 
 def check(name, wanted, body):
@@ -32,7 +38,7 @@ def keep_writing(request):
                 request(row)
                 say("committed", row)
             except Exception as error:
-                say("error", error)
+                say("error", type(error).__name__ + ":", error)
 
     for _ in range(int(sys.argv[2])):
         threading.Thread(target=work).start()

@@ -6,7 +6,7 @@ from django.core import signals
 from django.core.management import call_command
 from django.db import connections, transaction
 
-from application import CHECKS, POOLED, check, keep_writing
+from application import CHECKS, POOLED, SNIPPET, check, from_snippet, keep_writing
 
 if django.VERSION >= (4, 2):
     from django.db.backends.postgresql.psycopg_any import IsolationLevel
@@ -66,12 +66,13 @@ def request(row):
         signals.request_finished.send(None)
 
 
-settings.configure(USE_TZ=True, SECRET_KEY="test", INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth"], DATABASES={
+DATABASES = from_snippet("DATABASES") if SNIPPET else {
     "default": database(),
     "path": database(options="-c search_path=tenant"),
     "limit": database(options="-c statement_timeout=50s"),
     "strict": database(isolation_level=SERIALIZABLE),
-    "role": database(assume_role="tenant_a")})
+    "role": database(assume_role="tenant_a")}
+settings.configure(USE_TZ=True, SECRET_KEY="test", INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth"], DATABASES=DATABASES)
 django.setup()
 if CHECKS:
     check_all()

@@ -2,10 +2,19 @@
 const { Pool } = require("pg");
 const { randomUUID } = require("crypto");
 const { once } = require("events");
+const { readFileSync } = require("fs");
 const { setTimeout: sleep } = require("timers/promises");
 
-const pool = new Pool(process.argv.includes("advised") ? { maxLifetimeSeconds: 1 } : {});
-pool.on("error", (error) => console.log("idle", error.message));
+function ownPool() {
+  return new Pool(process.argv.includes("advised") ? { maxLifetimeSeconds: 1 } : {})
+    .on("error", (error) => console.log("idle", error.message));
+}
+
+function poolOfSnippet(file) {
+  return new Function("require", `${readFileSync(file)}\nreturn pool;`)(require);
+}
+
+const pool = process.env.SNIPPET ? poolOfSnippet(process.env.SNIPPET) : ownPool();
 
 async function check(name, wanted, body) {
   const client = await pool.connect();

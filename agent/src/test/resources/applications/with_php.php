@@ -13,10 +13,19 @@ function say($line)
     echo preg_replace('/\s+/', ' ', $line) . "\n";
 }
 
+function connect()
+{
+    if (!getenv('SNIPPET')) {
+        return new PDO('pgsql:', options: options());
+    }
+    eval(file_get_contents(getenv('SNIPPET')));
+    return $db;
+}
+
 function request()
 {
     $row = bin2hex(random_bytes(16));
-    $db = new PDO('pgsql:', options: options());
+    $db = connect();
     $db->beginTransaction();
     $db->prepare('INSERT INTO requests VALUES (?)')->execute([$row]);
     $db->commit();
@@ -57,6 +66,6 @@ while (true) {
     try {
         say('committed ' . request());
     } catch (PDOException $error) {
-        say('error ' . $error->getMessage());
+        say('error ' . $error::class . ': ' . $error->getMessage());
     }
 }

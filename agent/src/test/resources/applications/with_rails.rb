@@ -1,7 +1,9 @@
 # Rails's ActiveRecord. Framework.java describes the arguments and the output.
 require "active_record"
+require "erb"
 require "securerandom"
 require "tmpdir"
+require "yaml"
 
 $stdout.sync = true
 ActiveRecord::Migration.verbose = false
@@ -26,6 +28,11 @@ RUBY
 def say(line) = print("#{line.split.join(" ")}\n")
 
 def connect(**options) = Base.establish_connection(adapter: "postgresql", database: ENV["PGDATABASE"], **options)
+
+def connect_as_in(database_yml)
+  Base.configurations = YAML.safe_load(ERB.new(File.read(database_yml)).result)
+  Base.establish_connection(:production)
+end
 
 def check(name, wanted, **options)
   connect(**options)
@@ -62,7 +69,7 @@ def keep_writing
     sleep rand(0.1..0.3)
     say "committed #{Base.connection_pool.with_connection { Request.create!(id: SecureRandom.uuid).id }}"
   rescue StandardError => e
-    say "error #{e.message}"
+    say "error #{e.class}: #{e.message}"
   end
 end
 
@@ -74,7 +81,7 @@ if ARGV[0] == "check"
   check("a migration", 1) { |db| with_migration(db, &:migrate) }
   check("a migration from two servers", 1) { |db| with_migration(db) { |migrations| migrate_from_two_servers(migrations) } }
 else
-  connect
+  ENV["SNIPPET"] ? connect_as_in(ENV["SNIPPET"]) : connect
   Base.connection_pool.with_connection { Request.new }
   Array.new(ARGV[1].to_i) { Thread.new { keep_writing } }.each(&:join)
 end

@@ -1,6 +1,6 @@
 from sqlalchemy import create_engine, event, text
 
-from application import ADVISED, CHECKS, check, keep_writing
+from application import ADVISED, CHECKS, SNIPPET, check, from_snippet, keep_writing
 
 URL = "postgresql://"
 
@@ -23,7 +23,7 @@ def request(row):
         connection.execute(text("INSERT INTO requests VALUES (:row)"), {"row": row})
 
 
-pool = create_engine(URL, pool_pre_ping=ADVISED)
+pool = from_snippet("engine") if SNIPPET else create_engine(URL, pool_pre_ping=ADVISED)
 if CHECKS:
     check("a query", 1, lambda: value(pool, "SELECT 1"))
     check("isolation_level", "serializable", lambda: value(create_engine(URL, isolation_level="SERIALIZABLE"), "SHOW transaction_isolation"))

@@ -11,6 +11,10 @@ import java.util.Set;
 /** Each {@link Framework} that writes through one port. */
 final class Applications implements AutoCloseable {
 
+    interface Primary {
+        String query(String sql) throws SQLException;
+    }
+
     final List<ClientWriter> writers = new ArrayList<>();
 
     void start(String name, List<String> command) throws IOException {
@@ -22,6 +26,10 @@ final class Applications implements AutoCloseable {
      * row.
      */
     void assertIntact(TestNode primary, int moreRows) throws SQLException {
+        assertIntact(sql -> RealClients.query(primary, "app", sql), moreRows);
+    }
+
+    void assertIntact(Primary primary, int moreRows) throws SQLException {
         List<Integer> before =
                 writers.stream().map(writer -> writer.lines("committed").size()).toList();
         List<String> acknowledged = new ArrayList<>();
@@ -35,10 +43,7 @@ final class Applications implements AutoCloseable {
             acknowledged.addAll(writer.lines("committed"));
         }
         Set<String> stored =
-                Set.of(
-                        RealClients.query(
-                                        primary, "app", "SELECT string_agg(id, ',') FROM requests")
-                                .split(",", -1));
+                Set.of(primary.query("SELECT string_agg(id, ',') FROM requests").split(",", -1));
         assertThat(acknowledged.stream().filter(row -> !stored.contains(row)))
                 .as("lost rows")
                 .isEmpty();

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A small application on a real framework. It connects as libpq's variables say, and takes these
@@ -21,6 +22,8 @@ import java.util.List;
  *       request. A worker makes about five a second. With {@code advised}, its pool has the setting
  *       of docs/start/connect.md.
  * </ul>
+ *
+ * <p>If the variable {@code SNIPPET} names a file, {@code write} connects with the code in it.
  */
 enum Framework {
     DJANGO,
@@ -30,7 +33,8 @@ enum Framework {
     NODE_PG,
     JAVA;
 
-    private static final String SCRIPTS = "src/test/resources/applications/";
+    private static final String SCRIPTS =
+            Path.of("src/test/resources/applications").toAbsolutePath() + "/";
 
     /** In the database {@code app}. */
     static void createTables(TestNode primary) throws SQLException, IOException {
@@ -58,42 +62,38 @@ enum Framework {
         List<String> environment =
                 List.of(
                         "env",
-                        "HOME=/nonexistent",
-                        "NODE_PATH=" + ClientWriter.NODE_MODULES,
                         "PGHOST=127.0.0.1",
                         "PGPORT=" + port,
                         "PGDATABASE=app",
                         "PGUSER=app",
                         "PGPASSWORD=" + TestNode.PASSWORD,
                         "PGCONNECT_TIMEOUT=600");
-        List<String> program =
-                switch (this) {
-                    case DJANGO ->
-                            Tools.with(
-                                    environment,
-                                    "/usr/bin/python3",
-                                    "-B",
-                                    SCRIPTS + "with_django.py");
-                    case PHP -> Tools.with(environment, "php", SCRIPTS + "with_php.php");
-                    case SQLALCHEMY ->
-                            Tools.with(
-                                    environment,
-                                    "/usr/bin/python3",
-                                    "-B",
-                                    SCRIPTS + "with_sqlalchemy.py");
-                    case RAILS ->
-                            Tools.with(environment, "/usr/bin/ruby", SCRIPTS + "with_rails.rb");
-                    case NODE_PG -> Tools.with(environment, "node", SCRIPTS + "with_node.cjs");
-                    case JAVA ->
-                            Tools.with(
-                                    environment,
-                                    System.getProperty("java.home") + "/bin/java",
-                                    "-XX:TieredStopAtLevel=1",
-                                    "-XX:+UseSerialGC",
-                                    "-cp",
-                                    System.getProperty("java.class.path"),
-                                    JavaApplication.class.getName());
-                };
-        return Tools.with(program, arguments);
+        return Tools.with(
+                Stream.concat(environment.stream(), program().stream()).toList(), arguments);
+    }
+
+    /** The command without its arguments, and without the variables of a connection. */
+    List<String> program() {
+        List<String> environment =
+                List.of("env", "HOME=/nonexistent", "NODE_PATH=" + ClientWriter.NODE_MODULES);
+        return switch (this) {
+            case DJANGO ->
+                    Tools.with(environment, "/usr/bin/python3", "-B", SCRIPTS + "with_django.py");
+            case PHP -> Tools.with(environment, "php", SCRIPTS + "with_php.php");
+            case SQLALCHEMY ->
+                    Tools.with(
+                            environment, "/usr/bin/python3", "-B", SCRIPTS + "with_sqlalchemy.py");
+            case RAILS -> Tools.with(environment, "/usr/bin/ruby", SCRIPTS + "with_rails.rb");
+            case NODE_PG -> Tools.with(environment, "node", SCRIPTS + "with_node.cjs");
+            case JAVA ->
+                    Tools.with(
+                            environment,
+                            System.getProperty("java.home") + "/bin/java",
+                            "-XX:TieredStopAtLevel=1",
+                            "-XX:+UseSerialGC",
+                            "-cp",
+                            System.getProperty("java.class.path"),
+                            JavaApplication.class.getName());
+        };
     }
 }

@@ -21,7 +21,7 @@ final class GeneratedMachine {
 
     /** The test's port for each standard one. */
     static final Map<String, Integer> PORTS =
-            Stream.of("2379", "2380", "5432", "6432", "8008")
+            Stream.of("2379", "2380", "5000", "5001", "5002", "5432", "6432", "8008")
                     .collect(Collectors.toUnmodifiableMap(port -> port, _ -> FreePort.next()));
 
     final TestNode node;

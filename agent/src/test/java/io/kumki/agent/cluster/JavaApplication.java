@@ -1,11 +1,18 @@
 package io.kumki.agent.cluster;
 
 import com.zaxxer.hikari.HikariDataSource;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
@@ -14,11 +21,15 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import javax.sql.DataSource;
+import javax.tools.ToolProvider;
 import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.FlywayException;
 
 /**
  * HikariCP, Flyway and plain pgjdbc as a {@link Framework}. It has its own process, because
- * HikariCP reads a system property.
+ * HikariCP reads a system property. With the argument {@code migrate}, a snippet for Flyway writes
+ * the rows.
  */
 final class JavaApplication {
 
@@ -39,11 +50,14 @@ final class JavaApplication {
 
     private JavaApplication() {}
 
-    public static void main(String[] arguments) {
+    public static void main(String[] arguments) throws Exception {
         List<String> words = List.of(arguments);
         if (words.contains("check")) {
             checkAll();
             return;
+        }
+        if (words.contains("migrate")) {
+            keepMigrating();
         }
         if (words.contains("advised")) {
             System.setProperty("com.zaxxer.hikari.aliveBypassWindowMs", "0");
@@ -51,7 +65,10 @@ final class JavaApplication {
         Connections connections =
                 words.contains("unpooled")
                         ? () -> DriverManager.getConnection(URL)
-                        : pool()::getConnection;
+                        : (System.getenv("SNIPPET") == null
+                                        ? pool()
+                                        : (DataSource) compileSnippet("pool").call())
+                                ::getConnection;
         for (int worker = 0; worker < Integer.parseInt(words.get(1)); worker++) {
             Thread.ofPlatform().start(() -> keepWriting(connections));
         }
@@ -68,6 +85,80 @@ final class JavaApplication {
                 System.out.println("error " + e);
             }
         }
+    }
+
+    /** Each new migration inserts a row. After an error, the snippet runs again. */
+    private static void keepMigrating() throws Exception {
+        Callable<?> snippet = compileSnippet("null");
+        Path migrations = Files.createDirectories(snippetFile().resolveSibling("db/migration"));
+        Thread.currentThread().setContextClassLoader(snippet.getClass().getClassLoader());
+        for (int version = 1; true; version++) {
+            UUID row = UUID.randomUUID();
+            Files.writeString(
+                    migrations.resolve("V" + version + "__row.sql"),
+                    "CREATE TABLE IF NOT EXISTS requests (id text PRIMARY KEY); INSERT INTO requests VALUES ('%s');"
+                            .formatted(row));
+            do {
+                LockSupport.parkNanos(1_000_000_000);
+            } while (!migrates(snippet));
+            System.out.println("committed " + row);
+        }
+    }
+
+    private static boolean migrates(Callable<?> snippet) throws Exception {
+        try {
+            snippet.call();
+            return true;
+        } catch (FlywayException e) {
+            System.out.println("error " + e.toString().replaceAll("\\s+", " "));
+            return false;
+        }
+    }
+
+    /** The snippet's directory is the class path of the result, which returns that expression. */
+    private static Callable<?> compileSnippet(String expression)
+            throws IOException, ReflectiveOperationException {
+        Path snippet = snippetFile();
+        Path source =
+                Files.writeString(
+                        snippet.resolveSibling("Snippet.java"),
+                        """
+                        import com.zaxxer.hikari.HikariDataSource;
+                        import org.flywaydb.core.Flyway;
+                        public class Snippet implements java.util.concurrent.Callable<Object> {
+                            public Object call() { %s return %s; }
+                        }
+                        """
+                                .formatted(Files.readString(snippet), expression));
+        if (ToolProvider.getSystemJavaCompiler()
+                        .run(
+                                null,
+                                null,
+                                null,
+                                "-cp",
+                                copyJar(HikariDataSource.class) + ":" + copyJar(Flyway.class),
+                                source.toString())
+                != 0) {
+            throw new IllegalArgumentException(snippet + " doesn't compile");
+        }
+        ClassLoader loader =
+                new URLClassLoader(
+                        new URL[] {Objects.requireNonNull(source.getParent()).toUri().toURL()});
+        return (Callable<?>) loader.loadClass("Snippet").getConstructor().newInstance();
+    }
+
+    /** If root has started the tests, the compiler can't open the jars in its home. */
+    private static Path copyJar(Class<?> library) throws IOException {
+        Path copy = snippetFile().resolveSibling(library.getSimpleName() + ".jar");
+        try (InputStream jar =
+                library.getProtectionDomain().getCodeSource().getLocation().openStream()) {
+            Files.copy(jar, copy);
+        }
+        return copy;
+    }
+
+    private static Path snippetFile() {
+        return Path.of(Objects.requireNonNull(System.getenv("SNIPPET")));
     }
 
     private static void checkAll() {
