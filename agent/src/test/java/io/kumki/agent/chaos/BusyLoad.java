@@ -1,14 +1,19 @@
 package io.kumki.agent.chaos;
 
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 
 /** pgbench at a fixed rate, and on request a bulk load. Both use the first address. */
 final class BusyLoad implements AutoCloseable {
@@ -18,12 +23,21 @@ final class BusyLoad implements AutoCloseable {
     private static final int BATCH_ROWS = 20_000;
     private static final AtomicLong BATCHES = new AtomicLong();
 
+    /**
+     * A line of pgbench's log, with its end in seconds and microseconds. A skipped one has no
+     * latency.
+     */
+    private static final Pattern COMMIT = Pattern.compile("(?m)^(?:\\d+ ){4}(\\d+) (\\d+) ");
+
     private final String url;
+    private final Path transactions;
     private final Process pgbench;
     private volatile Optional<Thread> bulk = Optional.empty();
 
-    BusyLoad(ChaosHaproxy haproxy, Path log) throws IOException {
+    BusyLoad(ChaosHaproxy haproxy, Path home) throws IOException {
         url = haproxy.jdbcUrl(ChaosHaproxy.FIRST);
+        transactions = Files.createTempDirectory(home, "transactions");
+        Path log = home.resolve("logs/pgbench.log");
         // a client of pgbench ends with its session
         ProcessBuilder builder =
                 new ProcessBuilder(
@@ -37,6 +51,8 @@ final class BusyLoad implements AutoCloseable {
                                 "--rate=" + PER_SECOND,
                                 "--latency-limit=1000",
                                 "--time=3600",
+                                "--log",
+                                "--log-prefix=" + transactions.resolve("pgbench"),
                                 haproxy.libpqUrl(ChaosHaproxy.FIRST))
                         .redirectErrorStream(true)
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
@@ -53,6 +69,26 @@ final class BusyLoad implements AutoCloseable {
                 "postgresql://postgres:%s@%s/postgres"
                         .formatted(ChaosNode.PASSWORD, primary.address()));
         ChaosCluster.execute(primary, "GRANT ALL ON ALL TABLES IN SCHEMA public TO app");
+    }
+
+    /** Counts pgbench's commits in each second. It writes its log up to a second late. */
+    List<Integer> commitsPerSecond(Instant from, int seconds) throws IOException {
+        ChaosCluster.pause(Duration.between(Instant.now(), from.plusSeconds(seconds + 2L)));
+        int[] commits = new int[seconds];
+        try (DirectoryStream<Path> logs = Files.newDirectoryStream(transactions)) {
+            for (Path log : logs) {
+                COMMIT.matcher(Files.readString(log))
+                        .results()
+                        .map(line ->
+                                Instant.ofEpochSecond(
+                                        Long.parseLong(line.group(1)),
+                                        Long.parseLong(line.group(2)) * 1000))
+                        .mapToInt(end -> (int) Duration.between(from, end).toSeconds())
+                        .filter(second -> second >= 0 && second < seconds)
+                        .forEach(second -> commits[second]++);
+            }
+        }
+        return Arrays.stream(commits).boxed().toList();
     }
 
     /** Updates the accounts in batches, as fast as the server takes them. */

@@ -1,65 +1,106 @@
 package io.kumki.agent.chaos;
 
+import io.kumki.agent.chaos.BusyTrial.Extra;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.SequencedMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;
 
 /**
- * Applies each {@link BusyFault} to one busy cluster, and prints the table of docs/bench.md. It
- * measures one product: Patroni if that is given, and else the distribution.
+ * Applies each {@link BusyFault} to a busy cluster, prints the table of docs/bench.md, and draws
+ * its chart. With Patroni, the same run also measures that product, and Kumki without fast
+ * failover.
  */
 final class BusyTable {
 
     private static final Duration LIMIT = Duration.ofMinutes(6);
 
+    private record Row(BusyFault fault, String product) {}
+
     private final Options options;
-    private final ChaosCluster cluster;
-    private final Map<BusyFault, List<BusyTrial.Sample>> results = new LinkedHashMap<>();
+    private final Options.Busy busy;
+    private final Map<Row, List<BusyTrial.Sample>> results = new LinkedHashMap<>();
+    private final SequencedMap<String, List<Integer>> commits = new LinkedHashMap<>();
 
     BusyTable(Options options) {
         this.options = options;
-        this.cluster = new ChaosCluster(options);
+        this.busy = options.busy().orElseThrow();
     }
 
     void run() throws SQLException, IOException {
-        Options.Busy busy = options.busy().orElseThrow();
-        cluster.startForClients();
-        ChaosNode first = cluster.awaitComplete();
-        if (first.runsPatroni()) {
-            BusyRepository.of(options).createStanza(first);
+        if (options.mode().isFast()) {
+            measure(
+                    "Kumki with fast_failover",
+                    options.with("fast", options.mode(), Optional.empty(), List.of()));
         }
-        BusyLoad.createTables(first);
-        for (BusyFault fault : busy.faults()) {
-            for (int i = 0; i < busy.samples(); i++) {
-                TableFault.Cast cast = settle(fault);
-                String began = "%tT".formatted(LocalTime.now(ZoneId.systemDefault()));
-                BusyTrial.Sample sample =
-                        new BusyTrial(fault, cast, options)
-                                .run(busy.restores() && fault.killsMachine() && results.isEmpty());
-                results.computeIfAbsent(fault, _ -> new ArrayList<>()).add(sample);
-                System.out.printf(
-                        "%s %s: %s; load %s%n", began, fault, sample, ChaosCluster.load());
-            }
+        Mode plain = options.mode().withoutFastFailover();
+        if (!options.mode().isFast() || options.patroni().isPresent()) {
+            measure("Kumki", options.with("plain", plain, Optional.empty(), List.of()));
+        }
+        if (options.patroni().isPresent()) {
+            measure("Patroni", options.with("patroni", plain, options.patroni(), List.of()));
         }
         print();
+        if (!commits.isEmpty()) {
+            Files.writeString(
+                    options.home().resolve("logs/failover.svg"), CommitChart.draw(commits));
+        }
         if (results.values().stream().flatMap(List::stream).anyMatch(one -> one.lostRows() > 0)) {
             throw new IllegalStateException("acknowledged rows are lost");
         }
     }
 
+    private void measure(String product, Options own) throws SQLException, IOException {
+        ChaosCluster cluster = new ChaosCluster(own);
+        cluster.startForClients();
+        ChaosNode first = cluster.awaitComplete();
+        if (first.runsPatroni()) {
+            BusyRepository.of(own).createStanza(first);
+        }
+        BusyLoad.createTables(first);
+        Queue<Extra> extras = new ArrayDeque<>(List.of(Extra.CHART));
+        if (busy.restores() && !first.runsPatroni()) {
+            extras.add(Extra.RESTORE);
+        }
+        for (BusyFault fault : busy.faults()) {
+            for (int i = 0; i < busy.samples(); i++) {
+                TableFault.Cast cast = settle(cluster, fault);
+                String began = "%tT".formatted(LocalTime.now(ZoneId.systemDefault()));
+                Extra extra =
+                        fault.killsMachine() && !extras.isEmpty() ? extras.remove() : Extra.NOTHING;
+                BusyTrial.Sample sample = new BusyTrial(fault, cast, own).run(extra);
+                results.computeIfAbsent(new Row(fault, product), _ -> new ArrayList<>())
+                        .add(sample);
+                if (extra == Extra.CHART) {
+                    commits.put(product, sample.commits());
+                }
+                System.out.printf(
+                        "%s %s, %s: %s; load %s%n",
+                        began, product, fault, sample, ChaosCluster.load());
+            }
+        }
+        cluster.sites.clear();
+        Hosts.run("rm", "-rf", own.home().toString());
+    }
+
     /** Each trial begins after a checkpoint, and without any backlog or backup. */
-    private TableFault.Cast settle(BusyFault fault) throws SQLException {
+    private static TableFault.Cast settle(ChaosCluster cluster, BusyFault fault)
+            throws SQLException {
         ChaosNode primary = cluster.awaitComplete();
         BusyTrial.awaitArchiver(primary);
         ChaosCluster.require(
@@ -98,12 +139,13 @@ final class BusyTable {
 
     private void print() {
         System.out.println(
-                "| Event | No writes, s | Estimate, s | Protected again, s | Rejoined, s | Missing segments | Lost rows | WAL, MB/s | Archive, MB/s |");
-        System.out.println("|---|---|---|---|---|---|---|---|---|");
-        results.forEach((fault, samples) ->
+                "| Event | Product | No writes, s | Estimate, s | Protected again, s | Rejoined, s | Missing segments | Lost rows | WAL, MB/s | Archive, MB/s |");
+        System.out.println("|---|---|---|---|---|---|---|---|---|---|");
+        results.forEach((row, samples) ->
                 System.out.printf(
-                        "| %s | %s | %s | %s | %s | %d | %d | %s | %s |%n",
-                        fault.title,
+                        "| %s | %s | %s | %s | %s | %s | %d | %d | %s | %s |%n",
+                        row.fault().title,
+                        row.product(),
                         figure(samples, one -> seconds(one.withoutWrites())),
                         figure(samples.stream().flatMapToDouble(one -> one.estimate().stream())),
                         figure(samples, one -> seconds(one.unprotected())),

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +29,7 @@ final class BusyTrial {
      * @param estimate what the primary had announced, in seconds
      * @param walRate of the bulk load, in MB/s
      * @param archiveRate meanwhile
+     * @param commits for {@link CommitChart}; empty unless it is drawn from this trial
      */
     record Sample(
             Duration withoutWrites,
@@ -37,7 +39,17 @@ final class BusyTrial {
             long lostRows,
             OptionalDouble estimate,
             double walRate,
-            double archiveRate) {}
+            double archiveRate,
+            List<Integer> commits) {}
+
+    /** A restore takes the cores, so it can't share a trial with the chart. */
+    enum Extra {
+        NOTHING,
+        /** Counts the commits around the event. */
+        CHART,
+        /** Restores the moment before the event. */
+        RESTORE
+    }
 
     private record Progress(long nanos, long walBytes, long archivedBytes) {
         static Progress of(ChaosNode primary) {
@@ -69,13 +81,13 @@ final class BusyTrial {
     }
 
     /**
-     * @param restores whether it also restores the moment before the event
+     * @param extra what this trial does besides its figures
      */
-    Sample run(boolean restores) throws SQLException, IOException {
+    Sample run(Extra extra) throws SQLException, IOException {
         ChaosNode primary = cast.primary();
         Process brake = fault == BusyFault.DIES_WITH_SLOW_STANDBY ? slowReplay() : null;
         try (ChaosHaproxy haproxy = new ChaosHaproxy(cast.primaryFirst());
-                BusyLoad load = new BusyLoad(haproxy, options.home().resolve("logs/pgbench.log"))) {
+                BusyLoad load = new BusyLoad(haproxy, options.home())) {
             Client probe = Client.jdbc(haproxy.jdbcUrl(ChaosHaproxy.FIRST));
             Runnable hurry = fault.isPlanned() ? repository.slowDown() : () -> {};
             Progress before = Progress.of(primary);
@@ -89,9 +101,11 @@ final class BusyTrial {
                 ChaosCluster.pause(Duration.ofSeconds(1));
             }
             OptionalDouble estimate = estimate();
-            Optional<Runnable> restore = restores ? Optional.of(markMoment()) : Optional.empty();
+            Optional<Runnable> restore =
+                    extra == Extra.RESTORE ? Optional.of(markMoment()) : Optional.empty();
 
             long beganNanos = System.nanoTime();
+            Instant chartBegins = Instant.now().minusSeconds(CommitChart.SECONDS_BEFORE);
             long session = probe.commits().getLast().session();
             watchProtection();
             Runnable undo = fault.inject(cast);
@@ -117,6 +131,12 @@ final class BusyTrial {
                             System.nanoTime() - Math.max(lastUnprotectedNanos, resumedNanos)
                                     > SHORTEST_WATCH.toNanos());
             watching = false;
+            List<Integer> commits =
+                    extra == Extra.CHART
+                            ? load.commitsPerSecond(
+                                    chartBegins,
+                                    CommitChart.SECONDS_BEFORE + CommitChart.SECONDS_AFTER)
+                            : List.of();
             probe.stop();
             long endNanos = System.nanoTime();
             Set<Long> rows = ChaosCluster.table(cluster.awaitComplete()).rows().keySet();
@@ -128,7 +148,8 @@ final class BusyTrial {
                     probe.commits().stream().filter(one -> !rows.contains(one.id())).count(),
                     estimate,
                     after.perSecond(after.walBytes() - before.walBytes(), before),
-                    after.perSecond(after.archivedBytes() - before.archivedBytes(), before));
+                    after.perSecond(after.archivedBytes() - before.archivedBytes(), before),
+                    commits);
         } finally {
             watching = false;
             Optional.ofNullable(brake).ifPresent(Process::destroy);

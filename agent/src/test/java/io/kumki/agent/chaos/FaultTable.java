@@ -1,8 +1,6 @@
 package io.kumki.agent.chaos;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.time.LocalTime;
@@ -46,7 +44,7 @@ final class FaultTable {
                     table.faults().stream().filter(fault -> fault.layout == layout).toList();
             if (table.samples() > 0 && !faults.isEmpty()) {
                 measure(
-                        options.with(home(layout.name()), Optional.empty(), faults),
+                        options.with(layout.name(), options.mode(), Optional.empty(), faults),
                         table.samples(),
                         kumki);
             }
@@ -56,7 +54,10 @@ final class FaultTable {
             if (options.patroni().isPresent() && fault.appliesToPatroni()) {
                 measure(
                         options.with(
-                                home("patroni-" + fault.name()), options.patroni(), List.of(fault)),
+                                "patroni-" + fault.name(),
+                                options.mode(),
+                                options.patroni(),
+                                List.of(fault)),
                         1,
                         patroni);
             }
@@ -67,14 +68,6 @@ final class FaultTable {
                 .anyMatch(sample -> sample.lostRows() > 0)) {
             throw new IllegalStateException("acknowledged rows are lost");
         }
-    }
-
-    private Path home(String name) throws IOException {
-        Path home = Files.createDirectories(options.home().resolve(name));
-        Files.createSymbolicLink(
-                home.resolve("logs"),
-                Files.createDirectories(options.home().resolve("logs/" + name)));
-        return home;
     }
 
     private void measure(Options with, int samples, Map<Row, List<TableTrial.Sample>> results)

@@ -26,6 +26,13 @@ enum Mode {
         return this == QUORUM || this == FAST_QUORUM;
     }
 
+    Mode withoutFastFailover() {
+        if (!isFast()) {
+            return this;
+        }
+        return isQuorum() ? QUORUM : SYNC;
+    }
+
     boolean isFast() {
         return this == FAST || this == FAST_QUORUM;
     }

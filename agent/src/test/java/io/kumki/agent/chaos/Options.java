@@ -1,5 +1,6 @@
 package io.kumki.agent.chaos;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +20,7 @@ import java.util.Random;
  * @param home for data and logs
  * @param distribution that is run
  * @param incidentEvery every round with a multiple of this number is an incident; 0 for none
- * @param patroni the installation of Patroni that one member runs
+ * @param patroni the installation of Patroni that one member runs, or that a table compares with
  * @param table runs {@link FaultTable} instead
  * @param busy runs {@link BusyTable} instead
  * @param strain runs {@link Strain} instead, with the cores overloaded for that long
@@ -48,7 +49,8 @@ record Options(
     /**
      * @param samples of each fault
      * @param walMegabytes written since the checkpoint when the fault comes
-     * @param restores whether the first trial also restores the moment before its failover
+     * @param restores whether Kumki's second dead machine is followed by a restore of the moment
+     *     before
      */
     record Busy(int samples, List<BusyFault> faults, int walMegabytes, boolean restores) {}
 
@@ -208,12 +210,16 @@ record Options(
         return table.map(one -> one.faults().getFirst().layout).orElse(ChaosLayout.NO_SITES);
     }
 
-    /** For one cluster of the table. */
-    Options with(Path otherHome, Optional<Path> otherPatroni, List<TableFault> faults) {
+    /** For one cluster of a table, with a home and a directory for logs of its own. */
+    Options with(String name, Mode otherMode, Optional<Path> otherPatroni, List<TableFault> faults)
+            throws IOException {
+        Path otherHome = Files.createDirectories(home.resolve(name));
+        Files.createSymbolicLink(
+                otherHome.resolve("logs"), Files.createDirectories(home.resolve("logs/" + name)));
         return new Options(
                 time,
                 seed,
-                mode,
+                otherMode,
                 slot,
                 otherHome,
                 distribution,
