@@ -26,7 +26,13 @@ doctor_says() { [[ $(ctl doctor 2>&1) == *"$1"* ]]; }
 processes() { kubectl get pods -l app.kubernetes.io/component=member -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'; }
 
 install_release() { # COMMIT HELM-ARGUMENT...
+    local node tools
     git archive "--prefix=$1/" "$1" chart | tar -x -C "$work"
+    # That chart may ask for etcd's image under its own version.
+    tools=kumki-tools:$(sed -n 's/^appVersion: //p' "$work/$1/chart/Chart.yaml" | tr -d '"')
+    for node in node1 node2 node3; do
+        tools/test/kubernetes-cluster on "$node" ctr -n k8s.io images tag --force docker.io/library/{kumki-tools:kubernetes,"$tools"} >/dev/null
+    done
     helm install shop "$work/$1/chart" "${@:2}" --set "image.tag=$1,database.version=15,pgbouncer.enabled=true"
     create_tables
     start_writers

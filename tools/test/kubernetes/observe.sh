@@ -91,6 +91,11 @@ acknowledged() {
 note_rows() { acknowledged | grep . | sort >"$work/acknowledged"; }
 writes_arrive() { [ "$(sql "$(leader)" "SELECT max(at) > now() - interval '1 s' FROM written")" = t ]; }
 
+# In seconds, since the last check of the cluster.
+longest_pause() {
+    sql "$(leader)" 'SELECT round(extract(epoch FROM max(gap)), 1) FROM (SELECT at - lag(at) OVER (ORDER BY at) AS gap FROM written WHERE NOT checked) gaps'
+}
+
 # After each step.
 check_cluster() {
     local pod pause
@@ -102,8 +107,8 @@ check_cluster() {
     sql "$pod" 'SELECT id FROM written' | sort >"$work/stored"
     expect "the number of lost rows" "$(comm -23 "$work/acknowledged" "$work/stored" | wc -l)" 0
     expect "the list of slices with several addresses" "$(awk 'NF > 2' "$work/slice")" ""
-    pause=$(sql "$pod" "WITH new AS (UPDATE written SET checked = true WHERE NOT checked RETURNING at)
-        SELECT round(extract(epoch FROM max(gap)), 1) FROM (SELECT at - lag(at) OVER (ORDER BY at) AS gap FROM new) gaps")
+    pause=$(longest_pause)
+    sql "$pod" 'UPDATE written SET checked = true WHERE NOT checked'
     say "  $pod leads and has all $(wc -l <"$work/acknowledged") acknowledged rows; the longest pause was $pause s"
 }
 

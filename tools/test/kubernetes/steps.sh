@@ -1,5 +1,5 @@
 # The steps of tools/test/run-kubernetes. All need "install". "own-certificate", "drain" and "upgrade" also need "options", and three members.
-all_steps=(install delete power-off options own-certificate drain upgrade refusals lost-volumes scale reinstall other-stores)
+all_steps=(install delete power-off fast-failover options own-certificate drain upgrade refusals lost-volumes scale reinstall other-stores)
 
 image_values() { echo "$1.repository=${2%:*},$1.tag=${2##*:}"; } # KEY IMAGE
 upgrade() { helm upgrade shop ./chart --reset-then-reuse-values "$@"; }
@@ -22,8 +22,11 @@ create_tables() {
     sql "$(leader)" 'SET ROLE app; CREATE TABLE running ();
         CREATE TABLE written (id uuid DEFAULT gen_random_uuid(), at timestamptz DEFAULT now(), pooler text, checked bool DEFAULT false)'
 }
+page=docs/start/kubernetes.md
 start_writers() {
-    sed "s|IMAGE|$IMAGE|" tools/test/kubernetes/writers.yml | kubectl apply -f - >/dev/null
+    local timeouts
+    timeouts=$(grep -oP '/login/uri\)&\Kconnect_timeout.*tcp_user_timeout=\d+' $page) || fail "$page has no time-outs for a client"
+    sed "s|IMAGE|$IMAGE|; s|TIMEOUTS|${timeouts//&/ }|" tools/test/kubernetes/writers.yml | kubectl apply -f - >/dev/null
     kubectl rollout status daemonset/writer --timeout 2m >/dev/null
 }
 
@@ -44,6 +47,26 @@ step_power_off() {
     await 30 "the writers write" writes_arrive
     tools/test/kubernetes-cluster power-on "$node"
 }
+
+# The worst case: etcd's leader loses power too. The later steps keep the option.
+step_fast_failover() {
+    upgrade --set "$(grep -oP 'helm upgrade .*--set \Kcluster.fast_failover\S+' $page)"
+    check_cluster
+    [ "$own" = no ] || await 60 "etcd's leader is beside the primary" move_etcd_leader "$(field "pod/$(leader)" .spec.nodeName)"
+    await 60 "the verdict expects a fast failover" expects_fast_failover
+    step_power_off
+    [ "$own" = no ] || [ "$(longest_pause | cut -d. -f1)" -lt 20 ] || fail "writes paused for $(longest_pause) s, so the lease has decided"
+}
+move_etcd_leader() { # NODE
+    local pod
+    pod=$(kubectl get pods -l app.kubernetes.io/component=etcd --field-selector "spec.nodeName=$1" -o 'jsonpath={.items[0].metadata.name}')
+    kubectl exec -i "$pod" -- bash <<'END'
+export ETCDCTL_CACERT=/etc/kumki-keys/etcd-ca.crt ETCDCTL_CERT=/etc/kumki-keys/etcd.crt ETCDCTL_KEY=/etc/kumki-keys/etcd.key
+all=$(echo "https://${POD%-*}-"{0,1,2}".$NAMESPACE.svc:2389" | tr ' ' ,)
+etcdctl --endpoints "$all" move-leader "$(etcdctl --endpoints "$all" member list | grep -F ", $POD," | cut -d, -f1)"
+END
+}
+expects_fast_failover() { rest "$(leader)" /patroni | jq -e '.estimated_seconds.failover | ., . != null and . < 10'; }
 
 step_options() {
     local place

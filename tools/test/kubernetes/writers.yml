@@ -30,6 +30,6 @@ spec:
             - -c
             - |
               while sleep 0.3; do
-                  psql -XqAt 'connect_timeout=2 keepalives_idle=2 keepalives_interval=1 tcp_user_timeout=5000' \
+                  psql -XqAt 'TIMEOUTS' \
                       <<<'INSERT INTO written DEFAULT VALUES RETURNING id \watch 0.2' >>/rows/acknowledged
               done

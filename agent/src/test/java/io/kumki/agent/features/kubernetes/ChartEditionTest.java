@@ -30,6 +30,7 @@ class ChartEditionTest {
     private static final String RELEASE_0_5 = "8135d98e";
     private static final String RELEASE_0_6 = "d3249631";
     private static final String RECORD = "/StatefulSet/shop/metadata/annotations/kumki.io~1";
+    private static final String VERSION_TAG = "(?<=kumki:|kumki-tools:)\\d+\\.\\d+\\.\\d+$";
     private static final Pattern COMMAND =
             Pattern.compile("(?m)^helm (install|upgrade|template) shop \\./chart(.*)");
     private static final Pattern SETTING = Pattern.compile("--set (\\S+)");
@@ -195,7 +196,10 @@ class ChartEditionTest {
                 .toList();
     }
 
-    /** Without the checksum of the members' pod template, which only repeats another difference. */
+    /**
+     * Without the checksum of the members' pod template, which only repeats another difference, and
+     * without the number in a tag that is the chart's version.
+     */
     private static Map<String, String> valuesOf(JsonNode objects) {
         Map<String, String> values = new TreeMap<>();
         flatten("", objects, values);
@@ -203,7 +207,7 @@ class ChartEditionTest {
                 Objects.requireNonNull(
                         values.get(
                                 "/Job/shop-apply/spec/template/spec/containers/0/env/JOB_TEMPLATE/value"));
-        values.replaceAll((_, value) -> value.replace(checksum, ""));
+        values.replaceAll((_, value) -> value.replace(checksum, "").replaceFirst(VERSION_TAG, ""));
         return values;
     }
 
