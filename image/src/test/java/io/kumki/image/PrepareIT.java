@@ -27,20 +27,17 @@ class PrepareIT {
 
     /**
      * The paths in {@code docker compose config} that may differ from 0.6.0's, with the reasons.
+     * None may belong to a node, even without a value, or "up" would replace all nodes at once.
      */
     private static final Map<String, String> SINCE_0_6 =
             Map.of(
                     "/services/haproxy/environment/MAX_READ_LAG",
-                    "a new setting, which is off by default",
-                    "/services/[^/]+/environment/FROM_BACKUP_.*",
-                    "passed on only if they are set");
+                    "a new setting, which is off by default");
 
     private static final Map<String, String> SINCE_0_5 =
             Map.of(
                     "/services/haproxy/environment/MAX_READ_LAG",
                     "a new setting, which is off by default",
-                    "/services/[^/]+/environment/FROM_BACKUP_.*",
-                    "passed on only if they are set",
                     "/services/[^/]+/environment/KUMKI_EDITION",
                     "the image creates a cluster of that edition",
                     "/services/etcd.?/(command|volumes)/.*",

@@ -9,7 +9,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A cluster from the files and the image of 0.6.0 gets today's, while a client writes. */
+/**
+ * A cluster from the files and the image of 0.6.0 gets today's and goes back, while a client
+ * writes.
+ */
 @Tag("manual")
 class UpgradedClusterIT {
     private final ComposeProject cluster;
@@ -50,9 +53,16 @@ class UpgradedClusterIT {
             cluster.environment.put("KUMKI_IMAGE", Docker.IMAGE);
             cluster.type("./replace-image");
             writer.awaitMoreRows();
+            assertThat(nodes()).doesNotContainAnyElementsOf(nodes);
+            assertThat(appearance()).isEqualTo(before);
+
+            List<String> upgraded = nodes();
+            cluster.environment.put("KUMKI_IMAGE", "kumki-release:" + ComposeProject.RELEASE_0_6);
+            cluster.type("./replace-image");
+            writer.awaitMoreRows();
             writer.stop();
 
-            assertThat(nodes()).doesNotContainAnyElementsOf(nodes);
+            assertThat(nodes()).doesNotContainAnyElementsOf(upgraded);
             assertThat(sql("TABLE rows").lines()).containsAll(writer.acknowledgedRows());
             assertThat(appearance()).isEqualTo(before);
         } finally {

@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * A cluster that the last release created is upgraded member by member, under a writer. The new
- * agents then restore the backup that the last release took.
+ * agents restore the backup that the last release took. Then each member goes back, and the old
+ * agents fail over and take a backup.
  */
 class LastReleaseIT {
 
@@ -44,7 +45,7 @@ class LastReleaseIT {
         Object files = Files.getAttribute(second.data().resolve("PG_VERSION"), "lastModifiedTime");
         try (RowWriter writer = new RowWriter(cluster.nodes)) {
             first.execute("CREATE DATABASE for_new_leader TEMPLATE template0");
-            replaceInMaintenanceMode(first);
+            inMaintenanceMode(() -> replace(first, first::start));
             assertAllHaveTheRows(writer);
             awaitLoginsTo("for_new_leader");
             first.execute("CREATE DATABASE for_old_leader TEMPLATE template0");
@@ -56,12 +57,7 @@ class LastReleaseIT {
             assertThat(second.stop()).isZero();
             second.start();
             assertAllHaveTheRows(writer);
-            await(
-                    "a synchronous standby",
-                    () -> cluster.states().containsValue("sync_standby streaming"));
-            cluster.killAndExpire(third);
-            cluster.awaitLeaderOtherThan(third, TestCluster.HEALTHY);
-            third.start();
+            failOver(third, third::start);
             assertAllHaveTheRows(writer);
         }
         TestNode leader = cluster.awaitLeader(TestCluster.HEALTHY);
@@ -74,6 +70,32 @@ class LastReleaseIT {
                 .as("n2 needed no new base backup")
                 .isEqualTo(files);
         assertRestores(oldBackup, beforeTheUpgrade);
+        goBack();
+    }
+
+    private void goBack() throws Exception {
+        TestNode leader = cluster.awaitLeader(TestCluster.HEALTHY);
+        try (RowWriter writer = new RowWriter(cluster.nodes)) {
+            assertAllHaveTheRows(writer);
+            inMaintenanceMode(() -> {
+                for (TestNode node : cluster.nodes) {
+                    replace(node, () -> node.startFrom(RELEASE));
+                }
+            });
+            assertAllHaveTheRows(writer);
+            failOver(leader, () -> leader.startFrom(RELEASE));
+            assertAllHaveTheRows(writer);
+        }
+        ctl("backup run");
+    }
+
+    private void failOver(TestNode leader, Runnable start) {
+        await(
+                "a synchronous standby",
+                () -> cluster.states().containsValue("sync_standby streaming"));
+        cluster.killAndExpire(leader);
+        cluster.awaitLeaderOtherThan(leader, TestCluster.HEALTHY);
+        start.run();
     }
 
     private void createWithLastRelease() throws Exception {
@@ -105,13 +127,17 @@ class LastReleaseIT {
         }
     }
 
-    private void replaceInMaintenanceMode(TestNode node) {
-        long server = node.postmaster().orElseThrow();
+    private void inMaintenanceMode(Runnable work) {
         ctl("pause --wait");
-        assertThat(node.stop()).isZero();
-        node.start();
-        cluster.awaitHealthy();
+        work.run();
         ctl("resume --wait");
+    }
+
+    private void replace(TestNode node, Runnable start) {
+        long server = node.postmaster().orElseThrow();
+        assertThat(node.stop()).isZero();
+        start.run();
+        cluster.awaitHealthy();
         assertThat(node.postmaster()).as("the server kept running").contains(server);
     }
 

@@ -52,7 +52,10 @@ class NewestVersionsIT {
                 failsOverAndRewinds();
             }
             restoresToATime();
-            lived.assertUnchangedAfter("an upgrade, a failover and a restore", leader());
+            lived.assertAfter(
+                    "an upgrade, a failover and a restore, which disables the subscription",
+                    leader(),
+                    List.of(LivedIn.SUBSCRIPTION));
         }
     }
 
