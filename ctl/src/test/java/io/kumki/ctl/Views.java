@@ -123,6 +123,7 @@ public final class Views {
                         old.tags(),
                         1,
                         old.volumes(),
+                        Optional.empty(),
                         Optional.empty()));
     }
 

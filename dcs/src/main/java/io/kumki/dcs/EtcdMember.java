@@ -18,11 +18,6 @@ public record EtcdMember(
         cutFrom = cutFrom.map(List::copyOf);
     }
 
-    /** A server that reports no broken connection. */
-    public EtcdMember(String name, List<String> hosts, State state) {
-        this(name, hosts, state, Optional.of(List.of()));
-    }
-
     /** What it adds to etcd's majority. */
     public enum State {
         ANSWERS,

@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.ha.election.ElectionRows;
 import io.kumki.ha.election.RollbackRows;
 import io.kumki.ha.election.VoteRows;
@@ -186,12 +187,22 @@ public class RulesTest {
 
     public static OperatorCommand restart(String version) {
         return new OperatorCommand.RestartNow(
-                new Conditions(Optional.empty(), Optional.of(version), OptionalInt.empty(), false));
+                new Conditions(
+                        Optional.empty(),
+                        Optional.of(version),
+                        OptionalInt.empty(),
+                        false,
+                        WaitLimit.DEFAULT));
     }
 
     public static OperatorCommand restartOf(String role) {
         return new OperatorCommand.RestartNow(
-                new Conditions(Optional.of(role), Optional.empty(), OptionalInt.empty(), false));
+                new Conditions(
+                        Optional.of(role),
+                        Optional.empty(),
+                        OptionalInt.empty(),
+                        false,
+                        WaitLimit.DEFAULT));
     }
 
     public static OperatorCommand reinit(boolean force) {
@@ -254,7 +265,12 @@ public class RulesTest {
         OptionalInt timeout = asked == 0 ? OptionalInt.empty() : OptionalInt.of(asked);
         OperatorCommand restart =
                 new OperatorCommand.RestartNow(
-                        new Conditions(Optional.empty(), Optional.empty(), timeout, false));
+                        new Conditions(
+                                Optional.empty(),
+                                Optional.empty(),
+                                timeout,
+                                false,
+                                WaitLimit.DEFAULT));
 
         Decision decision =
                 Rules.decide(leader().set("primary_start_timeout", usual).command(restart).get());

@@ -623,7 +623,8 @@ public final class Situations {
                         REQUEST_REVISION,
                         Optional.empty(),
                         limit,
-                        true);
+                        true,
+                        Optional.empty());
         return memory(m ->
                 m.inLeader(it ->
                         it.withPreparation(
@@ -644,7 +645,8 @@ public final class Situations {
                         REQUEST_REVISION,
                         Optional.of(who),
                         WaitLimit.DEFAULT,
-                        false);
+                        false,
+                        Optional.empty());
         return this;
     }
 

@@ -70,7 +70,11 @@ final class Scene {
                             : "'replication_state': 'streaming', 'xlog': {'replayed_location': 9000000, 'received_since_start': true}");
             facts(i, "'archived_until': '2030-01-01T11:59:00Z'");
             etcdMembers.add(
-                    new EtcdMember("e" + i, List.of("192.0.2." + i), EtcdMember.State.ANSWERS));
+                    new EtcdMember(
+                            "e" + i,
+                            List.of("192.0.2." + i),
+                            EtcdMember.State.ANSWERS,
+                            Optional.of(List.of())));
             etcd.add(
                     new ServerHealth(
                             "http://192.0.2." + i + ":2379",

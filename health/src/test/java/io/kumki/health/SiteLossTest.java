@@ -116,7 +116,8 @@ class SiteLossTest {
     @Test
     void etcdsMajorityInOneSiteIsFatalAndALearnerDoesNotHelp() {
         scene.sites("a", "b", "b");
-        scene.etcdMembers.add(new EtcdMember("new", List.of("192.0.2.0"), State.LEARNER));
+        scene.etcdMembers.add(
+                new EtcdMember("new", List.of("192.0.2.0"), State.LEARNER, Optional.of(List.of())));
         assertReply(
                 "warning",
                 "no: without the site b, etcd would have no majority, with 1 of 3 servers left");
@@ -126,14 +127,18 @@ class SiteLossTest {
     @CsvSource({"SILENT, 'no: without the site a, etcd'", "UNCHECKED, 'unknown: not every etcd'"})
     void anEtcdServerCountsOnlyIfItAnswers(State state, String reply) {
         scene.sites("a", "b", "c");
-        scene.etcdMembers.set(2, new EtcdMember("e2", List.of("192.0.2.2"), state));
+        scene.etcdMembers.set(
+                2, new EtcdMember("e2", List.of("192.0.2.2"), state, Optional.of(List.of())));
         assertThat(reply()).startsWith(reply);
     }
 
     @Test
     void anEtcdServerIsPlacedByItsAddressOrByEtcdSites() {
         scene.sites("a", "b", "c");
-        scene.etcdMembers.set(2, new EtcdMember("e2", List.of("etcd.example"), State.ANSWERS));
+        scene.etcdMembers.set(
+                2,
+                new EtcdMember(
+                        "e2", List.of("etcd.example"), State.ANSWERS, Optional.of(List.of())));
         assertReply("healthy", "unknown: the etcd server e2 has no site");
         assertThat(json().toString()).doesNotContain("e2");
         scene.config("'etcd_sites': {'e3': 'c'}");
@@ -191,8 +196,12 @@ class SiteLossTest {
     @Test
     void onlyAServerWithoutAMemberIsAWitness() {
         scene.vanish(1);
-        scene.etcdMembers.set(1, new EtcdMember("postgresql1", List.of("192.0.2.1"), State.SILENT));
-        scene.etcdMembers.add(new EtcdMember("w", List.of("192.0.2.9"), State.SILENT));
+        scene.etcdMembers.set(
+                1,
+                new EtcdMember(
+                        "postgresql1", List.of("192.0.2.1"), State.SILENT, Optional.of(List.of())));
+        scene.etcdMembers.add(
+                new EtcdMember("w", List.of("192.0.2.9"), State.SILENT, Optional.of(List.of())));
         assertThat(json().path("witnesses")).hasToString("[{\"state\":\"unreachable\"}]");
     }
 
@@ -294,7 +303,9 @@ class SiteLossTest {
 
     private void witness(String config) {
         scene.sites("a", "a", "b");
-        scene.etcdMembers.set(1, new EtcdMember("w", List.of("192.0.2.9"), State.ANSWERS));
+        scene.etcdMembers.set(
+                1,
+                new EtcdMember("w", List.of("192.0.2.9"), State.ANSWERS, Optional.of(List.of())));
         scene.config("'etcd_sites': {'w': 'c'}, " + config);
     }
 

@@ -88,20 +88,6 @@ public record NodeSnapshot(
             Optional<Stall> stall,
             Delays delays) {
 
-        public static final Condition GOOD =
-                new Condition(
-                        Volumes.UNKNOWN,
-                        0,
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        List.of(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Optional.empty(),
-                        Delays.NONE);
-
         public Condition {
             primaries = List.copyOf(primaries);
         }

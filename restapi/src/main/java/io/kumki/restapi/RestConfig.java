@@ -180,12 +180,4 @@ public record RestConfig(
             return requestQueueSize + threadPoolSize;
         }
     }
-
-    public RestConfig withAuthentication(Credentials other) {
-        return withAuthentication(Optional.of(other));
-    }
-
-    public RestConfig withTls(Tls other) {
-        return withTls(Optional.of(other));
-    }
 }

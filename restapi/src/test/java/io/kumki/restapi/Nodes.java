@@ -17,6 +17,7 @@ import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.cluster.Volumes;
 import io.kumki.restapi.NodeSnapshot.Answer;
 import io.kumki.restapi.NodeSnapshot.CachedCluster;
 import io.kumki.restapi.NodeSnapshot.LoopState;
@@ -280,7 +281,18 @@ public final class Nodes {
                 Optional.empty(),
                 OptionalLong.empty(),
                 false,
-                NodeSnapshot.Condition.GOOD);
+                new NodeSnapshot.Condition(
+                        Volumes.UNKNOWN,
+                        0,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Delays.NONE));
     }
 
     public static NodeSnapshot with(NodeSnapshot node, ServerStatus server) {

@@ -233,6 +233,11 @@ public record PostgresConfig(
                 .toList();
     }
 
+    /** The rewind role, which is the superuser unless it is configured. */
+    public Credentials rewindRole() {
+        return rewind.username().isPresent() ? rewind : superuser;
+    }
+
     public PostgresConfig withRoles(UnaryOperator<Credentials> change) {
         Map<ServerRole, PostgresConfig> others = new HashMap<>(otherRoles);
         others.replaceAll((_, other) -> other.withRoles(change));

@@ -196,7 +196,7 @@ final class Knowledge {
         SortedMap<MemberName, String> either =
                 new TreeMap<>(view.failsafe().orElse(new TreeMap<>()));
         either.putAll(members);
-        view = view.withFailsafe(either);
+        view = view.withFailsafe(Optional.of(either));
     }
 
     /** Members reported their WAL positions directly, while etcd is silent. */

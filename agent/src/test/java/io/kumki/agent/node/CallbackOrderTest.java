@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -21,7 +22,8 @@ class CallbackOrderTest {
     private static final OperationOutcome DONE = new OperationOutcome.Done("");
     private static final OperationOutcome FAILED = new OperationOutcome.Failed("no");
     private static final Operation START = new Operation.StartPrimary(Duration.ofSeconds(1));
-    private static final Operation FOLLOW = new Operation.StartStandby(StandbyTarget.NOBODY);
+    private static final Operation FOLLOW =
+            new Operation.StartStandby(StandbyTarget.NOBODY, OptionalInt.empty());
 
     private final List<String> called = new ArrayList<>();
     private final CallbackChoice callbacks =
@@ -81,7 +83,8 @@ class CallbackOrderTest {
         Operation followRemote =
                 new Operation.StartStandby(
                         new StandbyTarget(
-                                StandbyTarget.Source.REMOTE, Optional.empty(), Optional.empty()));
+                                StandbyTarget.Source.REMOTE, Optional.empty(), Optional.empty()),
+                        OptionalInt.empty());
         callbacks.adopted(true);
         callbacks.after(FOLLOW, FAILED);
         callbacks.after(FOLLOW, FAILED);

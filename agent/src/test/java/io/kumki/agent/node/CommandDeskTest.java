@@ -3,6 +3,7 @@ package io.kumki.agent.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.CommandRefusal;
 import io.kumki.ha.model.Operation;
@@ -22,7 +23,11 @@ class CommandDeskTest {
     private static final OperatorCommand.RestartNow RESTART =
             new OperatorCommand.RestartNow(
                     new ScheduledRestart.Conditions(
-                            Optional.empty(), Optional.empty(), OptionalInt.empty(), false));
+                            Optional.empty(),
+                            Optional.empty(),
+                            OptionalInt.empty(),
+                            false,
+                            WaitLimit.DEFAULT));
     private static final OperatorCommand.Reinitialize GENTLE =
             new OperatorCommand.Reinitialize(false, false);
     private static final OperatorCommand.Reinitialize FORCED =

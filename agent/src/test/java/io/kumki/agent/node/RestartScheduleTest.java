@@ -16,6 +16,7 @@ import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.TimelineHistory;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.dcs.json.MemberJson;
 import java.time.Duration;
 import java.time.Instant;
@@ -106,7 +107,11 @@ class RestartScheduleTest {
     void aNewAgentTakesItOverWithItsConditions() {
         Conditions conditions =
                 new Conditions(
-                        Optional.of("replica"), Optional.of("15.9"), OptionalInt.of(77), true);
+                        Optional.of("replica"),
+                        Optional.of("15.9"),
+                        OptionalInt.of(77),
+                        true,
+                        WaitLimit.DEFAULT);
         ScheduledRestart noted = new ScheduledRestart(DUE, Optional.of(STARTED), conditions);
 
         schedule.takeOver(viewWith(noted));

@@ -21,6 +21,7 @@ import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -209,7 +210,9 @@ final class BrokenRules {
                         "broken.starts",
                         "there are files",
                         s.memory(),
-                        new Action.Start(new Operation.StartStandby(Following.target(s))))
+                        new Action.Start(
+                                new Operation.StartStandby(
+                                        Following.target(s), OptionalInt.empty())))
                 : Rules.decide(s);
     }
 
@@ -264,7 +267,9 @@ final class BrokenRules {
                         "broken.starts",
                         "it has caught up",
                         s.memory(),
-                        new Action.Start(new Operation.StartStandby(Following.target(s))))
+                        new Action.Start(
+                                new Operation.StartStandby(
+                                        Following.target(s), OptionalInt.empty())))
                 : decision;
     }
 

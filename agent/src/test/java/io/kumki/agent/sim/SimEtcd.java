@@ -223,7 +223,8 @@ final class SimEtcd {
                 entry.modRevision(),
                 request.requestedBy(),
                 request.waitLimit(),
-                request.preparesCandidate());
+                request.preparesCandidate(),
+                Optional.empty());
     }
 
     private <T> Optional<T> value(String key, Class<T> type) {

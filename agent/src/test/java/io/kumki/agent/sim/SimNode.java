@@ -337,7 +337,15 @@ final class SimNode {
                             upgrade::seen,
                             upgrade.jobs(new SimSteps(this, fresh, pgChance.fork())),
                             store::putProcedure,
-                            ClientHold.NONE,
+                            new ClientHold() {
+                                @Override
+                                public Future<Void> keepHeld(String id) {
+                                    return Future.succeededFuture();
+                                }
+
+                                @Override
+                                public void release(String id) {}
+                            },
                             () -> clock.execute(loop::wake)));
         }
         if (parts.scenario().restoresData()) {

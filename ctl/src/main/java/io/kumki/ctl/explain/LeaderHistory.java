@@ -43,7 +43,8 @@ public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, C
                                 to.get(),
                                 "no reason is recorded",
                                 Optional.empty(),
-                                ""));
+                                "",
+                                List.of()));
             }
             before = to;
         }

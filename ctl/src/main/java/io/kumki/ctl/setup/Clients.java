@@ -49,10 +49,6 @@ public record Clients(
         }
     }
 
-    public Clients(List<String> networks, List<String> names, String database, String role) {
-        this(networks, names, database, role, Optional.empty(), Optional.empty());
-    }
-
     /** The address under which applications reach HAProxy. */
     String haproxyHost() {
         return haproxy.filter(address -> !EVERY_ADDRESS.contains(address)).orElse("127.0.0.1");

@@ -129,20 +129,14 @@ public record Description(
     }
 
     public Description atCaStep(int step) {
-        return new Description(
-                name,
-                layout,
-                clients,
-                options,
-                new Revision(revision.id(), revision.number(), step));
+        return with(new Revision(revision.id(), revision.number(), step));
     }
 
     Description nextRevision() {
-        return new Description(
-                name,
-                layout,
-                clients,
-                options,
-                new Revision(revision.id(), revision.number() + 1, revision.caStep()));
+        return with(new Revision(revision.id(), revision.number() + 1, revision.caStep()));
+    }
+
+    private Description with(Revision other) {
+        return new Description(name, layout, clients, options, other);
     }
 }

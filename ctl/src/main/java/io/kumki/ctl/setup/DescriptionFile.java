@@ -167,16 +167,20 @@ public final class DescriptionFile {
                         .collect(Collectors.joining());
         return text(
                 cluster,
+                cluster.clients().maxReadLag(),
                 "\n\n%s\nedition: '%s'".formatted(ABOUT_EDITION, defaults.edition())
                         + (overrides.isEmpty() ? "" : "\noverrides:" + overrides));
     }
 
-    /** For a bundle, which a machine with an earlier release must accept. */
+    /**
+     * For a bundle, which a machine with an earlier release must accept. Only HAProxy needs the
+     * limit of the lag.
+     */
     public static String forMachine(Description cluster) {
-        return text(cluster, "\n" + cluster.edition().bundleLine());
+        return text(cluster, Optional.empty(), "\n" + cluster.edition().bundleLine());
     }
 
-    private static String text(Description cluster, String defaults) {
+    private static String text(Description cluster, Optional<String> maxReadLag, String defaults) {
         Layout layout = cluster.layout();
         return new Template(NAME)
                 .with("name", cluster.name())
@@ -201,8 +205,7 @@ public final class DescriptionFile {
                                 .orElse(""))
                 .with(
                         "max_read_lag",
-                        cluster.clients()
-                                .maxReadLag()
+                        maxReadLag
                                 .map(lag ->
                                         "\n# A standby that is further behind gets no new connections from HAProxy:\nmax_read_lag: "
                                                 + lag)

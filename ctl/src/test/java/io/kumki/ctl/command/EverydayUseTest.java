@@ -170,7 +170,8 @@ class EverydayUseTest {
                         new MemberName("postgresql0"),
                         "switchover",
                         Optional.of("admin from 10.0.0.7"),
-                        "nothing was lost"));
+                        "nothing was lost",
+                        List.of()));
         assertThat(run("why").out())
                 .isEqualTo(
                         """

@@ -69,7 +69,11 @@ class SiteCommandsTest {
                         Optional.empty(),
                         Stream.of("e1", "e2", "e3")
                                 .map(name ->
-                                        new EtcdMember(name, List.of(), EtcdMember.State.ANSWERS))
+                                        new EtcdMember(
+                                                name,
+                                                List.of(),
+                                                EtcdMember.State.ANSWERS,
+                                                Optional.of(List.of())))
                                 .toList()));
     }
 
@@ -133,9 +137,15 @@ class SiteCommandsTest {
                         Optional.empty(),
                         List.of(
                                 new EtcdMember(
-                                        "e1", List.of("127.0.0.1"), EtcdMember.State.ANSWERS),
+                                        "e1",
+                                        List.of("127.0.0.1"),
+                                        EtcdMember.State.ANSWERS,
+                                        Optional.of(List.of())),
                                 new EtcdMember(
-                                        "e3", List.of("witness"), EtcdMember.State.SILENT))));
+                                        "e3",
+                                        List.of("witness"),
+                                        EtcdMember.State.SILENT,
+                                        Optional.of(List.of())))));
 
         assertThat(run("list").err()).isEqualTo("Witness e3 in the site c: unreachable\n");
         assertThat(run("list -f json").toString()).doesNotContain("e3");

@@ -133,7 +133,13 @@ class CitusInstallationTest {
                         Optional.empty(),
                         List.of(),
                         List.of()),
-                new Clients(List.of("10.0.1.0/24"), List.of(), "shop", "app"),
+                new Clients(
+                        List.of("10.0.1.0/24"),
+                        List.of(),
+                        "shop",
+                        "app",
+                        Optional.empty(),
+                        Optional.empty()),
                 new Description.Options(
                         Optional.empty(),
                         false,

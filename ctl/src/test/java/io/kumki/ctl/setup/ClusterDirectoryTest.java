@@ -99,7 +99,7 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void theLimitOfTheLagIsCheckedAndOutlastsChanges() {
+    void theLimitOfTheLagIsCheckedAndOutlastsChanges() throws Exception {
         String init = "init shop pg-1=10.0.0.1 --no-backups --max-read-lag ";
         assertThat(place.run(init + "16mb").err())
                 .contains("max_read_lag", "'16mb'", "such as 16MB");
@@ -111,6 +111,10 @@ class ClusterDirectoryTest {
         assertThat(place.directory().resolve("clients/haproxy.cfg"))
                 .content()
                 .contains("/replica?lag=16MB", "10.0.0.2:");
+        String description = Files.readString(place.directory().resolve("cluster.yml"));
+        assertThat(DescriptionFile.forMachine(DescriptionFile.parse(description, "cluster.yml")))
+                .as("a machine with 0.6.0 would refuse the bundle")
+                .doesNotContain("max_read_lag");
     }
 
     @Test

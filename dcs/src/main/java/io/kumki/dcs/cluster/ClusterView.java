@@ -73,10 +73,6 @@ public record ClusterView(
         return withLeadership(new Leadership.Unknown("etcd silent", true));
     }
 
-    public ClusterView withFailsafe(SortedMap<MemberName, String> other) {
-        return withFailsafe(Optional.of(other));
-    }
-
     /** The defaults if there is no dynamic configuration. */
     public ClusterSettings settings() {
         return config.map(ClusterSettings::of).orElse(ClusterSettings.DEFAULT);

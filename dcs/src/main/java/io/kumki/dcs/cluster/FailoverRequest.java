@@ -36,26 +36,6 @@ public record FailoverRequest(
     /** A value of {@link #requestedBy}. */
     public static final String BY_ROLLING_RESTART = "a rolling restart";
 
-    /** A request without a site. */
-    public FailoverRequest(
-            Optional<MemberName> leader,
-            Optional<MemberName> candidate,
-            Optional<String> scheduledAt,
-            long modRevision,
-            Optional<String> requestedBy,
-            WaitLimit waitLimit,
-            boolean preparesCandidate) {
-        this(
-                leader,
-                candidate,
-                scheduledAt,
-                modRevision,
-                requestedBy,
-                waitLimit,
-                preparesCandidate,
-                Optional.empty());
-    }
-
     /** A request of unknown origin. */
     public FailoverRequest(
             Optional<MemberName> leader,
@@ -69,7 +49,8 @@ public record FailoverRequest(
                 modRevision,
                 Optional.empty(),
                 WaitLimit.DEFAULT,
-                false);
+                false,
+                Optional.empty());
     }
 
     public static final FailoverRequest NONE =

@@ -46,19 +46,8 @@ public record LeaderChanges(
             phases = List.copyOf(phases);
         }
 
-        public Entry(
-                Instant time,
-                int timeline,
-                Optional<MemberName> from,
-                MemberName to,
-                String reason,
-                Optional<String> requestedBy,
-                String loss) {
-            this(time, timeline, from, to, reason, requestedBy, loss, List.of());
-        }
-
         private Entry withoutPhases() {
-            return new Entry(time, timeline, from, to, reason, requestedBy, loss);
+            return new Entry(time, timeline, from, to, reason, requestedBy, loss, List.of());
         }
 
         /** Such as {@code switchover, requested by admin from 10.0.0.7; nothing was lost}. */

@@ -33,19 +33,6 @@ public record Member(
         Optional<String> unfit)
         implements MemberBuilder.With {
 
-    /** A member that isn't known to be unfit. */
-    public Member(
-            MemberName name,
-            Addresses addresses,
-            Status status,
-            WalProgress wal,
-            Tags tags,
-            long leaseId,
-            Volumes volumes,
-            Optional<Site> site) {
-        this(name, addresses, status, wal, tags, leaseId, volumes, site, Optional.empty());
-    }
-
     /** A member that doesn't report its volumes, and has no site. */
     public Member(
             MemberName name,
@@ -54,7 +41,16 @@ public record Member(
             WalProgress wal,
             Tags tags,
             long leaseId) {
-        this(name, addresses, status, wal, tags, leaseId, Volumes.UNKNOWN, Optional.empty());
+        this(
+                name,
+                addresses,
+                status,
+                wal,
+                tags,
+                leaseId,
+                Volumes.UNKNOWN,
+                Optional.empty(),
+                Optional.empty());
     }
 
     /**

@@ -31,16 +31,12 @@ public record ScheduledRestart(
             boolean restartPending,
             WaitLimit waitLimit) {
 
-        /** With the default wait. */
-        public Conditions(
-                Optional<String> role,
-                Optional<String> postgresVersion,
-                OptionalInt timeoutSeconds,
-                boolean restartPending) {
-            this(role, postgresVersion, timeoutSeconds, restartPending, WaitLimit.DEFAULT);
-        }
-
         public static final Conditions NONE =
-                new Conditions(Optional.empty(), Optional.empty(), OptionalInt.empty(), false);
+                new Conditions(
+                        Optional.empty(),
+                        Optional.empty(),
+                        OptionalInt.empty(),
+                        false,
+                        WaitLimit.DEFAULT);
     }
 }

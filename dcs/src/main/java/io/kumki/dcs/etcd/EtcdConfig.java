@@ -40,19 +40,6 @@ public record EtcdConfig(
         }
     }
 
-    public EtcdConfig(
-            List<URI> endpoints,
-            Optional<Credentials> credentials,
-            Tls tls,
-            boolean discoverMembers) {
-        this(endpoints, credentials, tls, discoverMembers, Optional.empty());
-    }
-
-    /** Plain endpoints without user and TLS, members discovered. */
-    public static EtcdConfig of(List<URI> endpoints) {
-        return new EtcdConfig(endpoints, Optional.empty(), Tls.NONE, true);
-    }
-
     static boolean isEndpoint(URI uri) {
         boolean scheme = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
         return scheme

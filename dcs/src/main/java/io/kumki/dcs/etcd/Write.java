@@ -148,20 +148,17 @@ record Write(
 
     /** Also puts another key, without a lease, if the condition holds. */
     Write andPut(String otherKey, String value) {
-        return new Write(
-                transaction.toBuilder().addSuccess(putOp(otherKey, value, 0)).build(),
-                key,
-                repeatable,
-                doneBefore);
+        return and(putOp(otherKey, value, 0));
     }
 
     /** Also deletes another key, if the condition holds. */
     Write andDelete(String otherKey) {
+        return and(deleteOp(otherKey));
+    }
+
+    private Write and(RequestOp operation) {
         return new Write(
-                transaction.toBuilder().addSuccess(deleteOp(otherKey)).build(),
-                key,
-                repeatable,
-                doneBefore);
+                transaction.toBuilder().addSuccess(operation).build(), key, repeatable, doneBefore);
     }
 
     /**

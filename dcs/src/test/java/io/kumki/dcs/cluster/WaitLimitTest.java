@@ -26,7 +26,8 @@ class WaitLimitTest {
                         7,
                         Optional.empty(),
                         limit,
-                        true);
+                        true,
+                        Optional.empty());
 
         assertThat(limit).isEqualTo(new WaitLimit(Duration.ofMinutes(5), true));
         assertThat(FailoverJson.read(FailoverJson.write(request), 7).value()).isEqualTo(request);

@@ -262,17 +262,31 @@ class AdapterPartsTest {
                         List.of(URI.create("http://h:2379")),
                         Optional.of(new EtcdConfig.Credentials("root", "secret")),
                         EtcdConfig.Tls.NONE,
-                        true);
+                        true,
+                        Optional.empty());
         assertThat(config.toString()).contains("root").doesNotContain("secret");
     }
 
     @Test
     void an_endpoint_must_be_a_url_without_user() {
         for (String wrong : List.of("h:2379", "ftp://h:1", "http://u:p@h:1", "http:///x")) {
-            assertThatThrownBy(() -> EtcdConfig.of(List.of(URI.create(wrong))))
+            assertThatThrownBy(() ->
+                            new EtcdConfig(
+                                    List.of(URI.create(wrong)),
+                                    Optional.empty(),
+                                    EtcdConfig.Tls.NONE,
+                                    true,
+                                    Optional.empty()))
                     .hasMessageContaining("http(s)://HOST:PORT");
         }
-        assertThatThrownBy(() -> EtcdConfig.of(List.of())).hasMessageContaining("endpoint");
+        assertThatThrownBy(() ->
+                        new EtcdConfig(
+                                List.of(),
+                                Optional.empty(),
+                                EtcdConfig.Tls.NONE,
+                                true,
+                                Optional.empty()))
+                .hasMessageContaining("endpoint");
     }
 
     private static EtcdEndpoint anyEndpoint() {

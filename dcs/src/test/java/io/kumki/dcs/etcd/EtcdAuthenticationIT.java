@@ -221,6 +221,10 @@ class EtcdAuthenticationIT {
 
     private EtcdConfig config(String user, String password) {
         return new EtcdConfig(
-                etcd.endpoints(), Optional.of(new Credentials(user, password)), Tls.NONE, true);
+                etcd.endpoints(),
+                Optional.of(new Credentials(user, password)),
+                Tls.NONE,
+                true,
+                Optional.empty());
     }
 }

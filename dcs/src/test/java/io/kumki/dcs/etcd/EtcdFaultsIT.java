@@ -79,7 +79,12 @@ class EtcdFaultsIT {
             EtcdClusterStore store =
                     EtcdClusterStore.open(
                             vertx,
-                            EtcdConfig.of(List.of(named)),
+                            new EtcdConfig(
+                                    List.of(named),
+                                    Optional.empty(),
+                                    EtcdConfig.Tls.NONE,
+                                    true,
+                                    Optional.empty()),
                             ClusterPath.of("service", scope),
                             System::nanoTime,
                             _ -> (_, answer) -> answer.accept(addresses));

@@ -98,7 +98,8 @@ class EtcdMaintenanceIT {
                         List.of(URI.create("http://etcd:" + port)),
                         Optional.empty(),
                         EtcdConfig.Tls.NONE,
-                        false);
+                        false,
+                        Optional.empty());
         try (EtcdProcess etcd = version.single()) {
             try (var _ = new UnreliableProxy(etcd.endpoint(0), address.get(), port)) {
                 lead(

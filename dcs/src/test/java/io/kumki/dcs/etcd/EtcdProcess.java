@@ -135,7 +135,8 @@ public final class EtcdProcess implements AutoCloseable {
 
     /** How an agent is told of this etcd; without discovery, so that tests know who is asked. */
     public EtcdConfig config() {
-        return new EtcdConfig(endpoints(), Optional.empty(), EtcdConfig.Tls.NONE, false);
+        return new EtcdConfig(
+                endpoints(), Optional.empty(), EtcdConfig.Tls.NONE, false, Optional.empty());
     }
 
     /** Stops a member with SIGSTOP: connections stay, nothing answers. */

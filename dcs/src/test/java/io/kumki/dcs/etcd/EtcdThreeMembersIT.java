@@ -96,7 +96,14 @@ class EtcdThreeMembersIT {
     @Test
     void a_member_that_only_etcd_names_takes_over_from_the_configured_one() {
         int first = (etcd.leader() + 1) % 3;
-        use(EtcdConfig.of(List.of(etcd.endpoint(first))), StoreTests.SHORT);
+        use(
+                new EtcdConfig(
+                        List.of(etcd.endpoint(first)),
+                        Optional.empty(),
+                        EtcdConfig.Tls.NONE,
+                        true,
+                        Optional.empty()),
+                StoreTests.SHORT);
         StoreTests.await(store.read());
         etcd.kill(first);
 
@@ -118,7 +125,7 @@ class EtcdThreeMembersIT {
     }
 
     private void lead(List<URI> endpoints, Timing timing) {
-        use(new EtcdConfig(endpoints, Optional.empty(), Tls.NONE, false), timing);
+        use(new EtcdConfig(endpoints, Optional.empty(), Tls.NONE, false, Optional.empty()), timing);
         leaseId = StoreTests.lease(store).leaseId();
         assertThat(
                         StoreTests.await(

@@ -247,7 +247,9 @@ class EtcdTlsIT {
     private static EtcdClusterStore open(EtcdProcess server, Tls tls) {
         List<URI> endpoints = server.endpoints();
         return StoreTests.open(
-                vertx, "tls", new EtcdConfig(endpoints, Optional.empty(), tls, true));
+                vertx,
+                "tls",
+                new EtcdConfig(endpoints, Optional.empty(), tls, true, Optional.empty()));
     }
 
     private static Tls tls(String caCert, String cert, String key) {

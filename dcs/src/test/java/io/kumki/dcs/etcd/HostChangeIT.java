@@ -64,6 +64,7 @@ class HostChangeIT {
     }
 
     private static EtcdConfig hosts(URI... servers) {
-        return new EtcdConfig(List.of(servers), Optional.empty(), EtcdConfig.Tls.NONE, false);
+        return new EtcdConfig(
+                List.of(servers), Optional.empty(), EtcdConfig.Tls.NONE, false, Optional.empty());
     }
 }

@@ -50,7 +50,10 @@ final class StoreTests {
     }
 
     static EtcdClusterStore open(Vertx vertx, String scope, List<URI> endpoints) {
-        return open(vertx, scope, new EtcdConfig(endpoints, Optional.empty(), Tls.NONE, false));
+        return open(
+                vertx,
+                scope,
+                new EtcdConfig(endpoints, Optional.empty(), Tls.NONE, false, Optional.empty()));
     }
 
     static EtcdClusterStore open(Vertx vertx, String scope, EtcdConfig config) {

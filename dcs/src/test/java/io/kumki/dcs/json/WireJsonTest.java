@@ -20,6 +20,7 @@ import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -77,7 +78,8 @@ class WireJsonTest {
                                                         Optional.of("primary"),
                                                         Optional.of("15.4"),
                                                         OptionalInt.of(30),
-                                                        true))),
+                                                        true,
+                                                        WaitLimit.DEFAULT))),
                                 true,
                                 false,
                                 false),

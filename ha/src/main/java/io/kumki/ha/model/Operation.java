@@ -121,12 +121,7 @@ public sealed interface Operation {
      * @param lastTimeline recovery ignores later timelines, so that a stray history file in the
      *     archive can't stop it; empty for the newest
      */
-    record StartStandby(StandbyTarget target, OptionalInt lastTimeline) implements Operation {
-
-        public StartStandby(StandbyTarget target) {
-            this(target, OptionalInt.empty());
-        }
-    }
+    record StartStandby(StandbyTarget target, OptionalInt lastTimeline) implements Operation {}
 
     record Restart(Duration limit) implements Operation {}
 

@@ -20,6 +20,7 @@ import static java.time.Duration.ofSeconds;
 
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Postmaster;
@@ -86,7 +87,8 @@ public final class OperatorRows {
                                                         Optional.empty(),
                                                         Optional.empty(),
                                                         OptionalInt.empty(),
-                                                        true))),
+                                                        true,
+                                                        WaitLimit.DEFAULT))),
                         "restart.conditions-not-met"),
                 row(
                         "stopped former primary",

@@ -71,14 +71,14 @@ final class FailoverHandler {
 
                     FailoverRequest request =
                             new FailoverRequest(
-                                            change.leaderName(),
-                                            change.candidateName(),
-                                            at,
-                                            0,
-                                            Optional.of(call.client()),
-                                            change.waitLimit(),
-                                            change.preparesCandidate())
-                                    .withSite(change.site());
+                                    change.leaderName(),
+                                    change.candidateName(),
+                                    at,
+                                    0,
+                                    Optional.of(call.client()),
+                                    change.waitLimit(),
+                                    change.preparesCandidate(),
+                                    change.site());
                     if (at.isPresent()) {
                         change.site()
                                 .ifPresent(site -> CandidateCheck.ofSite(site, cluster, settings));

@@ -14,8 +14,6 @@ record Networks(List<IpNetwork> networks) {
 
     private static final Logger LOG = LoggerFactory.getLogger(Networks.class);
 
-    static final Networks NONE = new Networks(List.of());
-
     Networks {
         networks = List.copyOf(networks);
     }

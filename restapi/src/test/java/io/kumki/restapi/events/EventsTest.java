@@ -253,7 +253,7 @@ class EventsTest {
     void whoMayReadMayListen() {
         RestConfig closed =
                 CONFIG.withAllowlist(new Allowlist(List.of("10.0.0.0/8"), false))
-                        .withAuthentication(new Credentials("user", "pass"));
+                        .withAuthentication(Optional.of(new Credentials("user", "pass")));
         try (Api api = Api.start(closed);
                 EventClient client = EventClient.open(api)) {
             assertThat(client.next().type()).isEqualTo("reset");

@@ -40,7 +40,8 @@ class BackupRoutesTest {
         try (Api api =
                 Api.start(
                         RestConfig.of("127.0.0.1", 0)
-                                .withAuthentication(new RestConfig.Credentials("user", "pass")))) {
+                                .withAuthentication(
+                                        Optional.of(new RestConfig.Credentials("user", "pass"))))) {
             assertThat(api.call(method, path, null).status()).isEqualTo(401);
             Api.Reply reply = api.call(method, path, null, "Authorization", "Basic dXNlcjpwYXNz");
             assertThat(reply.status()).isEqualTo(409);

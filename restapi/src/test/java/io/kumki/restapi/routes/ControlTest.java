@@ -7,6 +7,7 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ScheduledRestart;
+import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.restapi.NodeControl;
 import io.kumki.restapi.NodeControl.FailsafeAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
@@ -274,7 +275,8 @@ class ControlTest {
                                 Optional.of("replica"),
                                 Optional.empty(),
                                 OptionalInt.empty(),
-                                false));
+                                false,
+                                WaitLimit.DEFAULT));
     }
 
     static Stream<Arguments> restartResults() {
@@ -371,12 +373,14 @@ class ControlTest {
                                 Optional.of("primary"),
                                 Optional.of("15.4"),
                                 OptionalInt.of(120),
-                                true),
+                                true,
+                                WaitLimit.DEFAULT),
                         new ScheduledRestart.Conditions(
                                 Optional.empty(),
                                 Optional.of("9.6.3"),
                                 OptionalInt.empty(),
-                                false));
+                                false,
+                                WaitLimit.DEFAULT));
     }
 
     @Test

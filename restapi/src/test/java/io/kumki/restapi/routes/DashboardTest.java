@@ -9,6 +9,7 @@ import io.kumki.restapi.server.Api.Reply;
 import io.kumki.restapi.server.Origins;
 import io.kumki.restapi.server.RequestAccess;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,7 @@ class DashboardTest {
     private final Api api =
             Api.start(
                     RestConfig.of("127.0.0.1", 0)
-                            .withAuthentication(new RestConfig.Credentials("u", "p")));
+                            .withAuthentication(Optional.of(new RestConfig.Credentials("u", "p"))));
 
     @AfterEach
     void stop() {

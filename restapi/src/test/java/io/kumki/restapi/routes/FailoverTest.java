@@ -164,7 +164,8 @@ class FailoverTest {
                                 0,
                                 Optional.of("127.0.0.1"),
                                 WaitLimit.DEFAULT,
-                                false),
+                                false,
+                                Optional.empty()),
                         "wake");
     }
 
@@ -282,7 +283,8 @@ class FailoverTest {
                                 0,
                                 Optional.of("127.0.0.1"),
                                 WaitLimit.DEFAULT,
-                                false),
+                                false,
+                                Optional.empty()),
                         "wake");
         assertThat(api.get("/cluster").body())
                 .contains(

@@ -21,7 +21,7 @@ class AuditLogTest {
     private static final String LOGIN = "Basic dXNlcjpwYXNz";
     private static final RestConfig CONFIG =
             RestConfig.of("127.0.0.1", 0)
-                    .withAuthentication(new RestConfig.Credentials("user", "pass"));
+                    .withAuthentication(Optional.of(new RestConfig.Credentials("user", "pass")));
 
     @AutoClose private final AuditLines lines = new AuditLines();
     @AutoClose private final Api api = Api.start(CONFIG);

@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -47,7 +48,9 @@ class ListenerTest {
         "Bearer x, 401, not authenticated",
     })
     void unsafeRequestsNeedThePassword(String header, int status, String text) {
-        try (Api api = Api.start(CONFIG.withAuthentication(new Credentials("user", "pass")))) {
+        try (Api api =
+                Api.start(
+                        CONFIG.withAuthentication(Optional.of(new Credentials("user", "pass"))))) {
             Reply reply =
                     header == null
                             ? api.call("POST", "/reload", null)
@@ -63,7 +66,9 @@ class ListenerTest {
 
     @Test
     void aSwitchoverRequestNamesItsUser() {
-        try (Api api = Api.start(CONFIG.withAuthentication(new Credentials("user", "pass")))) {
+        try (Api api =
+                Api.start(
+                        CONFIG.withAuthentication(Optional.of(new Credentials("user", "pass"))))) {
             String body = "{\"leader\": \"n1\", \"scheduled_at\": \"2030-01-01T00:00Z\"}";
             api.call("POST", "/switchover", body, "Authorization", "Basic dXNlcjpwYXNz");
             assertThat(api.node.store.orElseThrow().failover().requestedBy())
@@ -244,7 +249,7 @@ class ListenerTest {
             int port = api.server.port();
             reconfigure(
                     api,
-                    CONFIG.withAuthentication(new Credentials("u", "p"))
+                    CONFIG.withAuthentication(Optional.of(new Credentials("u", "p")))
                             .withAppearance(
                                     new Appearance(
                                             new TreeMap<>(Map.of("X-Frame-Options", "DENY")),
@@ -261,7 +266,9 @@ class ListenerTest {
 
     @Test
     void secretsAreNotInTheText() {
-        assertThat(CONFIG.withAuthentication(new Credentials("user", "hush")).toString())
+        assertThat(
+                        CONFIG.withAuthentication(Optional.of(new Credentials("user", "hush")))
+                                .toString())
                 .contains("user")
                 .doesNotContain("hush");
         assertThatThrownBy(() ->

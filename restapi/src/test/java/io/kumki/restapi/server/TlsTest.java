@@ -48,7 +48,7 @@ class TlsTest {
     void servesHttpsWithItsKeyWhereverItIs(String cert, String key, String password)
             throws Exception {
         Tls tls = tls(file(cert), Optional.ofNullable(key), password, VerifyClient.NONE);
-        try (Api api = Api.start(RestConfig.of("127.0.0.1", 0).withTls(tls))) {
+        try (Api api = Api.start(RestConfig.of("127.0.0.1", 0).withTls(Optional.of(tls)))) {
             assertThat(status(api, HttpMethod.GET, "/primary", false)).isEqualTo(200);
             assertThat(status(api, HttpMethod.POST, "/reload", false)).isEqualTo(202);
         }
@@ -64,7 +64,8 @@ class TlsTest {
             assertThat(lines.all).last().asString().contains("certificate=CN=");
         }
         RestConfig both =
-                verifying(VerifyClient.OPTIONAL).withAuthentication(new Credentials("u", "p"));
+                verifying(VerifyClient.OPTIONAL)
+                        .withAuthentication(Optional.of(new Credentials("u", "p")));
         try (Api api = Api.start(both)) {
             assertThat(status(api, HttpMethod.POST, "/reload", true)).isEqualTo(401);
         }
@@ -83,7 +84,7 @@ class TlsTest {
                         List.of(),
                         verify);
         assertThat(TlsMaterial.load(tls).options().getTrustOptions()).isNotNull();
-        try (Api api = Api.start(RestConfig.of("127.0.0.1", 0).withTls(tls))) {
+        try (Api api = Api.start(RestConfig.of("127.0.0.1", 0).withTls(Optional.of(tls)))) {
             assertThatThrownBy(() -> status(api, HttpMethod.POST, "/reload", true))
                     .isNotInstanceOf(AssertionError.class);
             assertThat(api.node.asked).isEmpty();
@@ -110,13 +111,14 @@ class TlsTest {
         RestConfig config =
                 RestConfig.of("127.0.0.1", 0)
                         .withTls(
-                                new Tls(
-                                        cert,
-                                        Optional.of(key),
-                                        Optional.empty(),
-                                        Optional.empty(),
-                                        List.of(),
-                                        VerifyClient.NONE));
+                                Optional.of(
+                                        new Tls(
+                                                cert,
+                                                Optional.of(key),
+                                                Optional.empty(),
+                                                Optional.empty(),
+                                                List.of(),
+                                                VerifyClient.NONE)));
         try (Api api = Api.start(config)) {
             assertThat(subject(api)).contains("CN=server");
             int port = api.server.port();
@@ -155,11 +157,12 @@ class TlsTest {
                         Api.start(
                                         RestConfig.of("127.0.0.1", 0)
                                                 .withTls(
-                                                        tls(
-                                                                Path.of("/no/such.pem"),
-                                                                Optional.empty(),
-                                                                null,
-                                                                VerifyClient.NONE)))
+                                                        Optional.of(
+                                                                tls(
+                                                                        Path.of("/no/such.pem"),
+                                                                        Optional.empty(),
+                                                                        null,
+                                                                        VerifyClient.NONE))))
                                 .close())
                 .hasMessageContaining("restapi.certfile = /no/such.pem: can't read");
         assertThatThrownBy(() ->
@@ -183,7 +186,7 @@ class TlsTest {
 
     static RestConfig verifying(VerifyClient verify) throws Exception {
         return RestConfig.of("127.0.0.1", 0)
-                .withTls(tls(file("server.both.pem"), Optional.empty(), null, verify));
+                .withTls(Optional.of(tls(file("server.both.pem"), Optional.empty(), null, verify)));
     }
 
     private static Tls tls(

@@ -97,7 +97,7 @@ final class Attempt {
                 memory.requirePresent(tool);
             }
             if ((createsStanza || renews) && !createStanza()) {
-                read();
+                read(tool.info());
                 return new Outcome.Elsewhere();
             }
             JsonNode stanza = tool.infoUpTo(duty.timeline());
@@ -166,10 +166,6 @@ final class Attempt {
         return gap.isPresent();
     }
 
-    private List<Stored> read() throws IOException {
-        return read(tool.info());
-    }
-
     private List<Stored> read(JsonNode stanza) throws IOException {
         List<Stored> backups = PgBackRest.list(stanza);
         newest = Schedule.newest(backups);
@@ -221,7 +217,7 @@ final class Attempt {
             ended.countDown();
         }
         Stored backup =
-                Schedule.newest(read())
+                Schedule.newest(read(tool.info()))
                         .orElseThrow(() ->
                                 new IOException("pgbackrest info doesn't list the new backup"));
         record(claim);

@@ -122,7 +122,8 @@ public final class LeaderChangeRecorder {
                             s.me(),
                             "the standby cluster was promoted",
                             Optional.empty(),
-                            "");
+                            "",
+                            List.of());
             append(_ -> entry, TRIES);
         }
         ledStandbyCluster =

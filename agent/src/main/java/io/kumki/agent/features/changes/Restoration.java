@@ -6,6 +6,7 @@ import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.RestoreStatus;
 import io.kumki.ha.model.Situation;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
 
 /** What a restore or its undo means for an operator. The leader often keeps its key meanwhile. */
@@ -32,6 +33,7 @@ record Restoration(RestoreState.Generation generation) {
                                 + (generation.origin().leader().equals(leading.me())
                                         ? ""
                                         : ", and earlier ones may be missing")
-                        : "later commits were removed");
+                        : "later commits were removed",
+                List.of());
     }
 }

@@ -69,7 +69,7 @@ record PeerTests(PostgresConfig config, String member, UrlPlace place, String da
      * shows none.
      */
     List<String> syncedSlots() {
-        try (Connection there = PgConnections.open(as(rewinder()), SQL_LIMIT)) {
+        try (Connection there = PgConnections.open(as(config.rewindRole()), SQL_LIMIT)) {
             return Sql.column(
                     there,
                     "SELECT slot_name FROM pg_replication_slots WHERE synced AND NOT temporary AND invalidation_reason IS NULL");
@@ -82,14 +82,10 @@ record PeerTests(PostgresConfig config, String member, UrlPlace place, String da
         }
     }
 
-    private Credentials rewinder() {
-        return config.rewind().username().isPresent() ? config.rewind() : config.superuser();
-    }
-
     private Optional<String> obstacleToRewind() {
 
         try (Connection local = PgConnections.open(Target.local(config, "health"), SQL_LIMIT);
-                Connection there = PgConnections.open(as(rewinder()), SQL_LIMIT)) {
+                Connection there = PgConnections.open(as(config.rewindRole()), SQL_LIMIT)) {
             if (Sql.value(local, HINTS).isEmpty()) {
                 return Optional.of("it has neither wal_log_hints nor data checksums");
             }

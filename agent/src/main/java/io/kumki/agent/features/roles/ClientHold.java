@@ -9,18 +9,6 @@ import io.vertx.core.Future;
  */
 public interface ClientHold {
 
-    /** Holds no client, for a member without a pooler. */
-    ClientHold NONE =
-            new ClientHold() {
-                @Override
-                public Future<Void> keepHeld(String id) {
-                    return Future.succeededFuture();
-                }
-
-                @Override
-                public void release(String id) {}
-            };
-
     /**
      * Begins the hold {@code id}, or renews it for a limited time. A pooler's hold outlives the
      * agent. Neither a change of the primary nor the release of another hold ends it.

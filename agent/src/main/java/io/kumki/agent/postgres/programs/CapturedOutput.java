@@ -28,10 +28,6 @@ final class CapturedOutput {
         this.stream = stream;
     }
 
-    static CapturedOutput of(InputStream stream) {
-        return of(stream, _ -> {});
-    }
-
     /**
      * @param listener is called whenever the output has grown
      */

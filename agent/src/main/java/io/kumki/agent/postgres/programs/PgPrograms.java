@@ -46,10 +46,7 @@ public final class PgPrograms {
 
     /** A call of one of PostgreSQL's programs, with messages in English. */
     public ProgramCall call(String program, String... arguments) {
-        List<String> command = new ArrayList<>();
-        command.add(path(program));
-        command.addAll(List.of(arguments));
-        return ProgramCall.of(command).inEnglish();
+        return callInOwnLocale(program, arguments).inEnglish();
     }
 
     /** As {@link #call}, but in the agent's own locale: for initdb and the server. */

@@ -58,7 +58,7 @@ public final class Programs {
         } catch (IOException e) {
             return new ProgramRun(Ending.NOT_STARTED, -1, "", e.toString());
         }
-        CapturedOutput stdout = CapturedOutput.of(process.getInputStream());
+        CapturedOutput stdout = CapturedOutput.of(process.getInputStream(), _ -> {});
         Family family = new Family(process);
         CapturedOutput stderr =
                 CapturedOutput.of(

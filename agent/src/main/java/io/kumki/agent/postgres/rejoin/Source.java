@@ -199,9 +199,10 @@ public final class Source {
             if (timeline == checkpointedTimeline()) {
                 return Optional.empty();
             }
-            if (rewindRole().equals(config.superuser())) {
+            if (config.rewindRole().equals(config.superuser())) {
                 try (Connection connection =
-                        PgConnections.open(target(rewindRole(), "rewind"), CHECKPOINT_LIMIT)) {
+                        PgConnections.open(
+                                target(config.rewindRole(), "rewind"), CHECKPOINT_LIMIT)) {
                     Sql.execute(connection, "CHECKPOINT");
                 }
             }
@@ -265,7 +266,7 @@ public final class Source {
     /** Whether the server can open all files that pg_rewind may ask for; false if unknown. */
     public boolean readsAllItsFiles() {
         try (Connection connection =
-                PgConnections.openPatiently(target(rewindRole(), "rewind"), SIZES_LIMIT)) {
+                PgConnections.openPatiently(target(config.rewindRole(), "rewind"), SIZES_LIMIT)) {
             Sql.execute(connection, OPEN_ALL);
             return true;
         } catch (SQLException e) {
@@ -280,7 +281,7 @@ public final class Source {
     /** False only if the server confirms that its data directory has no such file. */
     public boolean mayHave(Path file) {
         try (Connection connection =
-                PgConnections.openPatiently(target(rewindRole(), "rewind"), SIZES_LIMIT)) {
+                PgConnections.openPatiently(target(config.rewindRole(), "rewind"), SIZES_LIMIT)) {
             return Sql.value(connection, "SELECT (pg_stat_file(?, true)).size", file.toString())
                     .isPresent();
         } catch (SQLException e) {
@@ -342,7 +343,7 @@ public final class Source {
     /** Where its tablespaces are, those inside its data directory left out. */
     public List<String> tablespaces() throws SQLException {
         try (Connection connection =
-                PgConnections.open(target(rewindRole(), "clone"), STATEMENT_LIMIT)) {
+                PgConnections.open(target(config.rewindRole(), "clone"), STATEMENT_LIMIT)) {
             return Sql.column(connection, "SELECT pg_tablespace_location(oid) FROM pg_tablespace")
                     .stream()
                     .filter(location -> location.startsWith("/"))
@@ -374,7 +375,7 @@ public final class Source {
      */
     public Sizes sizes() throws SQLException {
         SQLException refused = null;
-        for (Credentials role : List.of(config.superuser(), rewindRole())) {
+        for (Credentials role : List.of(config.superuser(), config.rewindRole())) {
             try (Connection connection = PgConnections.open(target(role, "clone"), SIZES_LIMIT)) {
                 SortedMap<String, Long> bytes = new TreeMap<>();
                 for (List<Optional<String>> row : Sql.textRows(connection, SIZES)) {
@@ -440,7 +441,7 @@ public final class Source {
     }
 
     private Connection connect() throws SQLException {
-        return PgConnections.open(target(rewindRole(), "rewind"), STATEMENT_LIMIT);
+        return PgConnections.open(target(config.rewindRole(), "rewind"), STATEMENT_LIMIT);
     }
 
     private Target target(Credentials role, String purpose) {
@@ -448,14 +449,9 @@ public final class Source {
                 .to(upstream.database());
     }
 
-    /** The rewind role, which is the superuser unless it is configured. */
-    Credentials rewindRole() {
-        return config.rewind().username().isPresent() ? config.rewind() : config.superuser();
-    }
-
     /** The value of {@code PGOPTIONS} for pg_rewind. */
     public String rewindOptions(int major) {
-        return rewindRole().equals(config.superuser())
+        return config.rewindRole().equals(config.superuser())
                 ? SessionSettings.forSuperusersPrograms(major)
                 : SessionSettings.forPrograms(major);
     }
@@ -472,7 +468,7 @@ public final class Source {
 
     /** For pg_rewind; without a password. */
     public String rewindConnInfo(int major) {
-        return connInfo(rewindRole(), major).toPrimary(major).forMajor(major).text();
+        return connInfo(config.rewindRole(), major).toPrimary(major).forMajor(major).text();
     }
 
     private ConnInfo connInfo(Credentials role, int major) {
@@ -492,7 +488,8 @@ public final class Source {
 
     public PgPass.Temporary rewindPasswords() throws IOException {
         return passwords(
-                PgConnections.accepted(target(rewindRole(), "rewind")).orElse(rewindRole()));
+                PgConnections.accepted(target(config.rewindRole(), "rewind"))
+                        .orElse(config.rewindRole()));
     }
 
     private PgPass.Temporary passwords(Credentials role) throws IOException {

@@ -3,6 +3,7 @@ package io.kumki.ctl.command.configure;
 import io.kumki.config.YamlReader;
 import io.kumki.ctl.command.base.AllGroups;
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.config.ConfigChange;
 import io.kumki.ctl.config.ConfigTree;
 import io.kumki.ctl.console.CtlException;
@@ -22,17 +23,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** Changes the dynamic configuration, after showing what changes. */
 @Command(name = "edit-config", description = "Change the dynamic configuration.")
 public final class EditConfigCommand extends ClusterCommand {
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(
             names = {"-s", "--set"},
@@ -72,11 +68,11 @@ public final class EditConfigCommand extends ClusterCommand {
                 throw wrongUsage(
                         "--replace would remove what only some groups have set. Use --apply with --all-groups, or --replace with --group.");
             }
-            try (EachGroup all = allGroups.open(this, clusterName(name))) {
+            try (EachGroup all = allGroups.open(this, clusterName(name.given()))) {
                 editAll(all);
             }
         } else {
-            try (ClusterAccess cluster = open(clusterName(name), ownGroup())) {
+            try (ClusterAccess cluster = open(clusterName(name.given()), ownGroup())) {
                 editOne(cluster);
             }
         }

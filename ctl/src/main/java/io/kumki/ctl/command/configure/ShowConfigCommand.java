@@ -2,6 +2,7 @@ package io.kumki.ctl.command.configure;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.rest.ApiUnreachableException;
 import io.kumki.ctl.rest.MemberApi;
@@ -13,9 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Mixin;
 
 /**
  * Prints the dynamic configuration. Values that members rejected go to standard error, so that the
@@ -27,15 +27,11 @@ public final class ShowConfigCommand extends ClusterCommand {
     /** The configuration is what was asked for: a member that hangs must not hold it up. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Override
     public Integer call() {
-        try (ClusterAccess cluster = open(clusterName(name), ownGroup())) {
+        try (ClusterAccess cluster = open(clusterName(name.given()), ownGroup())) {
             ClusterView view = cluster.read();
             view.config()
                     .ifPresent(config -> {

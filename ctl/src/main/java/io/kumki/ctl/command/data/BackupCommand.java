@@ -3,7 +3,9 @@ package io.kumki.ctl.command.data;
 import io.kumki.ctl.backup.ClusterBackups;
 import io.kumki.ctl.backup.ClusterVerification;
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.CtlCommand;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
@@ -14,8 +16,8 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** The commands about backups with pgBackRest. */
 @Command(
@@ -51,17 +53,13 @@ public final class BackupCommand extends CtlCommand {
     }
 
     abstract static class Subcommand extends ClusterCommand {
-        @Parameters(
-                arity = "0..1",
-                paramLabel = "CLUSTER_NAME",
-                description = "default: the configured cluster")
-        private @Nullable String name;
+        @Mixin private final ClusterName name = new ClusterName();
 
         abstract int run(ClusterAccess cluster);
 
         @Override
         public Integer call() {
-            try (ClusterAccess cluster = open(clusterName(name), ownGroup())) {
+            try (ClusterAccess cluster = open(clusterName(name.given()), ownGroup())) {
                 return run(cluster);
             }
         }
@@ -112,15 +110,11 @@ public final class BackupCommand extends CtlCommand {
 
     @Command(name = "list", description = "Show the complete backups in the repository.")
     static final class Listing extends Subcommand {
-        @Option(
-                names = {"-f", "--format"},
-                paramLabel = "FORMAT",
-                description = "${COMPLETION-CANDIDATES}")
-        private OutputFormat format = OutputFormat.pretty;
+        @Mixin private final FormatOption format = new FormatOption();
 
         @Override
         protected int run(ClusterAccess cluster) {
-            return list(this, cluster, format);
+            return list(this, cluster, format.chosen());
         }
     }
 

@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.data;
 
 import io.kumki.ctl.backup.ClusterBackups;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
@@ -9,10 +10,9 @@ import io.kumki.dcs.cluster.Member;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** The backups of the groups are consistent only together with a later restore point. */
 @Command(
@@ -22,11 +22,7 @@ final class CitusBackupCommand extends CtlCommand {
     /** pgBackRest records the end of a backup in whole seconds, by the clock of its group. */
     private static final Duration AFTER_BACKUPS = Duration.ofSeconds(2);
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(
             names = "--type",
@@ -43,7 +39,7 @@ final class CitusBackupCommand extends CtlCommand {
     @Override
     public Integer call() {
         try (ClusterAccess cluster =
-                session().open(new OperatorStore.Scope(clusterName(name), true))) {
+                session().open(new OperatorStore.Scope(clusterName(name.given()), true))) {
             Groups groups = existing(cluster);
             if (list) {
                 new ClusterBackups(session(), groups.view(0))

@@ -5,10 +5,11 @@ import io.kumki.ctl.citus.FormationStatus;
 import io.kumki.ctl.citus.GroupRemoval;
 import io.kumki.ctl.citus.RolePassword;
 import io.kumki.ctl.citus.ShardMoves;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.CtlCommand;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.console.CtlException;
-import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.dcs.OperatorStore;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import java.util.OptionalInt;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -103,33 +105,26 @@ public final class CitusCommand extends CtlCommand {
             description = "Show every node: its state, registration, shards and Citus version.")
     static final class Status extends FormationCommand {
 
-        @Parameters(
-                arity = "0..1",
-                paramLabel = "CLUSTER_NAME",
-                description = "default: the configured cluster")
-        private @Nullable String name;
+        @Mixin private final ClusterName name = new ClusterName();
 
-        @Option(
-                names = {"-f", "--format"},
-                paramLabel = "FORMAT",
-                description = "${COMPLETION-CANDIDATES}")
-        private OutputFormat format = OutputFormat.pretty;
+        @Mixin private final FormatOption format = new FormatOption();
 
         @Option(names = "--group", paramLabel = "N", description = "only this group")
         private @Nullable Integer group;
 
         @Override
         public Integer call() {
-            try (Formation formation = formation(name)) {
+            try (Formation formation = formation(name.given())) {
                 FormationStatus status =
                         FormationStatus.read(
                                 formation,
                                 group == null ? OptionalInt.empty() : OptionalInt.of(group));
                 print(
-                        format.format(
-                                "Citus cluster: " + formation.cluster().name(),
-                                status.table(),
-                                Missing.LEAVE_OUT));
+                        format.chosen()
+                                .format(
+                                        "Citus cluster: " + formation.cluster().name(),
+                                        status.table(),
+                                        Missing.LEAVE_OUT));
                 status.problems().forEach(problem -> console().printError("Warning: " + problem));
                 return status.problems().isEmpty() ? DONE : FAILED;
             }

@@ -2,6 +2,7 @@ package io.kumki.ctl.command.data;
 
 import io.kumki.ctl.command.base.ClusterCommand;
 import io.kumki.ctl.command.base.CtlCommand;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.console.AbortedException;
 import io.kumki.ctl.dump.ClusterDumps;
 import io.kumki.ctl.output.OutputFormat;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -50,19 +52,16 @@ public final class DumpCommand extends CtlCommand {
 
     @Command(name = "list", description = "Show the dumps of all members.")
     static final class Listing extends Subcommand {
-        @Option(
-                names = {"-f", "--format"},
-                paramLabel = "FORMAT",
-                description = "${COMPLETION-CANDIDATES}")
-        private OutputFormat format = OutputFormat.pretty;
+        @Mixin private final FormatOption format = new FormatOption();
 
         @Override
         protected int run(String cluster, ClusterDumps dumps) {
             print(
-                    format.format(
-                            "Dumps: " + cluster,
-                            dumps.list(format),
-                            OutputFormat.Missing.LEAVE_OUT));
+                    format.chosen()
+                            .format(
+                                    "Dumps: " + cluster,
+                                    dumps.list(format.chosen()),
+                                    OutputFormat.Missing.LEAVE_OUT));
             return dumps.complete() ? DONE : FAILED;
         }
     }

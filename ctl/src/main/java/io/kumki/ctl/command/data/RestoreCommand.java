@@ -1,5 +1,6 @@
 package io.kumki.ctl.command.data;
 
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.output.Timestamps;
 import io.kumki.ctl.procedure.ProcedureFlow;
@@ -13,8 +14,8 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * Without an option it shows the state of the last restore, and follows one that is in progress.
@@ -27,11 +28,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class RestoreCommand extends CtlCommand {
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(
             names = "--to-time",
@@ -78,7 +75,7 @@ public final class RestoreCommand extends CtlCommand {
                                                         "Invalid value for '--to-time': '"
                                                                 + text
                                                                 + "' is not a time such as '2026-12-18 10:32:40+01'")));
-        try (ClusterAccess cluster = open(clusterName(name), OptionalInt.empty())) {
+        try (ClusterAccess cluster = open(clusterName(name.given()), OptionalInt.empty())) {
             existing(cluster);
             RestoreClient client =
                     new RestoreClient(session(), cluster, ProcedureFlow.Mode.of(dryRun, force));

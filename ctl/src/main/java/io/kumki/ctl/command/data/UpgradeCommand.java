@@ -1,5 +1,6 @@
 package io.kumki.ctl.command.data;
 
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.command.base.PlannedChange;
 import io.kumki.ctl.console.CtlException;
@@ -20,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * Without an option it shows the state of the last upgrade, and follows one that is in progress.
@@ -38,11 +38,7 @@ public final class UpgradeCommand extends CtlCommand {
                     ProcedureKind.UPGRADE_UNDO,
                     ProcedureKind.UPGRADE_CONFIRM);
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(names = "--to", paramLabel = "MAJOR", description = "the new version, such as 18")
     private @Nullable Integer major;
@@ -82,7 +78,7 @@ public final class UpgradeCommand extends CtlCommand {
     @Override
     public Integer call() {
         checkOptions();
-        try (ClusterAccess cluster = open(clusterName(name), OptionalInt.empty())) {
+        try (ClusterAccess cluster = open(clusterName(name.given()), OptionalInt.empty())) {
             if (cluster.citus()) {
                 throw new CtlException(
                         "a Citus cluster can't be upgraded this way, because all its groups must change together, with steps of Citus's own");

@@ -1,6 +1,8 @@
 package io.kumki.ctl.command.inspect;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
 import io.kumki.ctl.doctor.Doctor;
@@ -18,10 +20,9 @@ import io.kumki.health.Verdict;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** Prints what is wrong with a cluster or would go wrong, worst first. */
 @Command(
@@ -35,17 +36,9 @@ public final class DoctorCommand extends ClusterCommand {
     private static final List<Column> COLUMNS =
             Stream.of("Severity", "Check", "Problem", "Remedy").map(Column::left).toList();
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
-    @Option(
-            names = {"-f", "--format"},
-            paramLabel = "FORMAT",
-            description = "${COMPLETION-CANDIDATES}")
-    private OutputFormat format = OutputFormat.pretty;
+    @Mixin private final FormatOption format = new FormatOption();
 
     @Option(
             names = "--skip",
@@ -58,7 +51,7 @@ public final class DoctorCommand extends ClusterCommand {
     public Integer call() {
         Verdict verdict = examine();
         List<Finding> findings = verdict.findings();
-        if (format == OutputFormat.pretty) {
+        if (format.chosen() == OutputFormat.pretty) {
             for (Finding finding : findings) {
                 print(
                         "%-8s  %s: %s"
@@ -76,16 +69,19 @@ public final class DoctorCommand extends ClusterCommand {
             }
         } else {
             print(
-                    format.format(
-                            "",
-                            new Table(COLUMNS, findings.stream().map(DoctorCommand::row).toList()),
-                            Missing.KEEP));
+                    format.chosen()
+                            .format(
+                                    "",
+                                    new Table(
+                                            COLUMNS,
+                                            findings.stream().map(DoctorCommand::row).toList()),
+                                    Missing.KEEP));
         }
         return findings.isEmpty() ? DONE : findings.getFirst().severity().exitCode();
     }
 
     private Verdict examine() {
-        try (ClusterAccess cluster = open(clusterName(name), chosenGroup());
+        try (ClusterAccess cluster = open(clusterName(name.given()), chosenGroup());
                 Progress _ = console().progress("Checking " + cluster.name())) {
             Doctor doctor = new Doctor(session(), cluster, Set.copyOf(skipped));
             Groups groups;

@@ -1,19 +1,18 @@
 package io.kumki.ctl.command.inspect;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.explain.LeaderHistory;
 import io.kumki.ctl.output.Column;
-import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.output.OutputFormat.Missing;
 import io.kumki.ctl.output.Table;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.dcs.cluster.LeaderChanges;
 import io.kumki.dcs.cluster.TimelineHistory;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Mixin;
 
 /** Prints the finished timelines: every promotion the cluster remembers. */
 @Command(name = "history", description = "Show the history of promotions.")
@@ -27,21 +26,13 @@ public final class HistoryCommand extends ClusterCommand {
                     Column.left("Timestamp"),
                     Column.left("New Leader"));
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
-    @Option(
-            names = {"-f", "--format"},
-            paramLabel = "FORMAT",
-            description = "${COMPLETION-CANDIDATES}")
-    private OutputFormat format = OutputFormat.pretty;
+    @Mixin private final FormatOption format = new FormatOption();
 
     @Override
     public Integer call() {
-        try (ClusterAccess cluster = open(clusterName(name), ownGroup())) {
+        try (ClusterAccess cluster = open(clusterName(name.given()), ownGroup())) {
             LeaderHistory history =
                     new LeaderHistory(
                             cluster.read().history(),
@@ -51,7 +42,7 @@ public final class HistoryCommand extends ClusterCommand {
                     history.timelines().entries().stream()
                             .map(entry -> row(entry, history))
                             .toList();
-            print(format.format("", new Table(COLUMNS, rows), Missing.KEEP));
+            print(format.chosen().format("", new Table(COLUMNS, rows), Missing.KEEP));
         }
         return DONE;
     }

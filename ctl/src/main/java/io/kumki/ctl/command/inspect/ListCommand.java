@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.inspect;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.MemberTable;
 import io.kumki.ctl.members.MemberTable.Style;
@@ -51,11 +52,7 @@ public final class ListCommand extends ClusterCommand {
             description = "print the time first")
     private boolean timestamp;
 
-    @Option(
-            names = {"-f", "--format"},
-            paramLabel = "FORMAT",
-            description = "${COMPLETION-CANDIDATES}")
-    private OutputFormat format = OutputFormat.pretty;
+    @Mixin private final FormatOption format = new FormatOption();
 
     @Option(
             names = {"-a", "--all"},
@@ -103,20 +100,20 @@ public final class ListCommand extends ClusterCommand {
             }
             Groups groups = cluster.readGroups();
             if (pooler) {
-                print(PoolerTable.format(session(), groups, format));
+                print(PoolerTable.format(session(), groups, format.chosen()));
                 return;
             }
             print(
                     MemberTable.format(
                             cluster,
                             groups,
-                            Style.of(format),
+                            Style.of(format.chosen()),
                             extended,
                             replay
                                     ? Optional.of(ReplayTime.ask(session(), groups))
                                     : Optional.empty(),
                             Optional.ofNullable(site).map(ClusterCommand::siteNamed)));
-            if (format == OutputFormat.pretty) {
+            if (format.chosen() == OutputFormat.pretty) {
                 ClusterView view = groups.view(cluster.group().orElse(0));
                 Roster roster = cluster.await(cluster.store().readRoster());
                 if (!cluster.allGroups()) {
@@ -126,8 +123,10 @@ public final class ListCommand extends ClusterCommand {
                     nameWitnesses(cluster, groups, roster);
                 }
             }
-            if (format == OutputFormat.pretty && !all && PoolerTable.configured(session())) {
-                print(PoolerTable.format(session(), groups, format));
+            if (format.chosen() == OutputFormat.pretty
+                    && !all
+                    && PoolerTable.configured(session())) {
+                print(PoolerTable.format(session(), groups, format.chosen()));
             }
         }
     }

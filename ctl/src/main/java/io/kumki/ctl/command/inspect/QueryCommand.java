@@ -2,6 +2,7 @@ package io.kumki.ctl.command.inspect;
 
 import io.kumki.common.sql.Sql;
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.members.ServerAddress;
@@ -21,7 +22,6 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * Runs SQL on one member. As in patronictl, a failure is a line of output, and the exit code stays
@@ -33,11 +33,7 @@ public final class QueryCommand extends ClusterCommand {
     /** No password, no such user or rule, a wrong password. */
     private static final Set<String> LOGIN_REFUSED = Set.of("08004", "28000", "28P01");
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(
             names = {"-c", "--command"},
@@ -98,7 +94,7 @@ public final class QueryCommand extends ClusterCommand {
                                 askPassword
                                         ? Optional.of(console().promptHidden("Password"))
                                         : Optional.empty());
-        try (ClusterAccess cluster = open(clusterName(name), chosenGroup())) {
+        try (ClusterAccess cluster = open(clusterName(name.given()), chosenGroup())) {
             repeat.run(
                     session(),
                     () ->

@@ -1,6 +1,8 @@
 package io.kumki.ctl.command.inspect;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.doctor.StandbyEvidence;
 import io.kumki.ctl.members.Reports;
@@ -30,8 +32,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * Says what a failover would do right now. It changes nothing, and exits with 1 if no member could
@@ -42,17 +44,9 @@ import picocli.CommandLine.Parameters;
         description = "Show which member would win a failover now, and what would be lost.")
 public final class RehearseCommand extends ClusterCommand {
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
-    @Option(
-            names = {"-f", "--format"},
-            paramLabel = "FORMAT",
-            description = "${COMPLETION-CANDIDATES}")
-    private OutputFormat format = OutputFormat.pretty;
+    @Mixin private final FormatOption format = new FormatOption();
 
     @Option(
             names = "--site",
@@ -62,9 +56,9 @@ public final class RehearseCommand extends ClusterCommand {
 
     @Override
     public Integer call() {
-        try (ClusterAccess cluster = open(clusterName(name), chosenGroup())) {
+        try (ClusterAccess cluster = open(clusterName(name.given()), chosenGroup())) {
             if (site != null) {
-                return new SiteRehearsal(session(), cluster, siteNamed(site), format)
+                return new SiteRehearsal(session(), cluster, siteNamed(site), format.chosen())
                                 .show(existing(cluster))
                         ? DONE
                         : FAILED;
@@ -78,8 +72,8 @@ public final class RehearseCommand extends ClusterCommand {
                                     new Rehearsal(
                                             view, Reports.of(session(), view.members().values()))));
             Map<Report, List<Finding>> risks = risks(groups.values());
-            print(format.format("", table(cluster, groups, risks), Missing.LEAVE_OUT));
-            if (format == OutputFormat.pretty) {
+            print(format.chosen().format("", table(cluster, groups, risks), Missing.LEAVE_OUT));
+            if (format.chosen() == OutputFormat.pretty) {
                 groups.forEach((group, rehearsal) -> {
                     if (cluster.allGroups()) {
                         print("Citus group: " + group);
@@ -147,7 +141,7 @@ public final class RehearseCommand extends ClusterCommand {
                                 Column.left("Result"),
                                 Column.left("Risks")),
                         rows);
-        if (format == OutputFormat.pretty) {
+        if (format.chosen() == OutputFormat.pretty) {
             table = table.withoutLastColumn(); // the sentences are too long for it
         }
         return cluster.citus() ? table : table.withoutFirstColumn();

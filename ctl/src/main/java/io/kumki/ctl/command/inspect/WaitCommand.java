@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.inspect;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.session.ClusterAccess;
@@ -17,8 +18,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * Blocks until the cluster is ready. It asks the members, because a dead member's key stays for one
@@ -29,11 +30,7 @@ import picocli.CommandLine.Parameters;
         description = "Wait until the cluster has a leader, streams, or is healthy.")
 public final class WaitCommand extends ClusterCommand {
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(
             names = "--for",
@@ -69,12 +66,17 @@ public final class WaitCommand extends ClusterCommand {
         if (timeoutSeconds < 0 || members < 0) {
             throw wrongUsage("--timeout and --members must be 0 or more");
         }
-        if (Stream.of(Readiness.values()).anyMatch(known -> known.name().equals(name))
-                && !session().config().scope().equals(Optional.ofNullable(name))) {
+        String given = name.given();
+        if (Stream.of(Readiness.values()).anyMatch(known -> known.name().equals(given))
+                && !session().config().scope().equals(Optional.ofNullable(given))) {
             throw wrongUsage(
-                    "'" + name + "' would be the cluster's name. Did you mean --for " + name + "?");
+                    "'"
+                            + given
+                            + "' would be the cluster's name. Did you mean --for "
+                            + given
+                            + "?");
         }
-        try (ClusterAccess cluster = open(clusterName(name), chosenGroup())) {
+        try (ClusterAccess cluster = open(clusterName(given), chosenGroup())) {
             Optional<String> missing =
                     Waiting.until(
                             session(), Duration.ofSeconds(timeoutSeconds), () -> obstacle(cluster));

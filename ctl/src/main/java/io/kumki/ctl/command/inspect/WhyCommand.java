@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.inspect;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.explain.Decisions;
 import io.kumki.ctl.explain.LeaderHistory;
@@ -23,6 +24,7 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -64,11 +66,7 @@ public final class WhyCommand extends ClusterCommand {
             description = "print the changes of leader with --format, not the decisions")
     private boolean onlyChanges;
 
-    @Option(
-            names = {"-f", "--format"},
-            paramLabel = "FORMAT",
-            description = "${COMPLETION-CANDIDATES}")
-    private OutputFormat format = OutputFormat.pretty;
+    @Mixin private final FormatOption format = new FormatOption();
 
     private record Change(OptionalInt group, LeaderChanges.Entry entry) {}
 
@@ -86,7 +84,8 @@ public final class WhyCommand extends ClusterCommand {
                                 + " is neither a cluster nor a member. kumkictl list --all shows both");
             }
             List<Member> members = named(target, groups);
-            if (onlyChanges || target.members().isEmpty() && format == OutputFormat.pretty) {
+            if (onlyChanges
+                    || target.members().isEmpty() && format.chosen() == OutputFormat.pretty) {
                 printChanges(changes(cluster, groups));
                 if (onlyChanges) {
                     return DONE;
@@ -104,7 +103,9 @@ public final class WhyCommand extends ClusterCommand {
             if (members.isEmpty()) {
                 throw new CtlException(cluster.name() + " cluster doesn't have any members");
             }
-            return new Decisions(session(), format, number, all).show(members) ? DONE : FAILED;
+            return new Decisions(session(), format.chosen(), number, all).show(members)
+                    ? DONE
+                    : FAILED;
         }
     }
 
@@ -128,12 +129,13 @@ public final class WhyCommand extends ClusterCommand {
 
     private void printChanges(List<Change> changes) {
         Stream<Change> shown = changes.stream().limit(Math.max(0, number));
-        if (format != OutputFormat.pretty) {
+        if (format.chosen() != OutputFormat.pretty) {
             print(
-                    format.format(
-                            "",
-                            new Table(COLUMNS, shown.map(WhyCommand::row).toList()),
-                            Missing.LEAVE_OUT));
+                    format.chosen()
+                            .format(
+                                    "",
+                                    new Table(COLUMNS, shown.map(WhyCommand::row).toList()),
+                                    Missing.LEAVE_OUT));
         } else if (changes.isEmpty()) {
             print("No change of leader is recorded.");
         } else {
@@ -175,7 +177,8 @@ public final class WhyCommand extends ClusterCommand {
                             + (view.members().isEmpty()
                                     ? "No agent is running."
                                     : "The last decision of each member:"));
-            new Decisions(session(), format, 1, false).show(List.copyOf(view.members().values()));
+            new Decisions(session(), format.chosen(), 1, false)
+                    .show(List.copyOf(view.members().values()));
         }
     }
 }

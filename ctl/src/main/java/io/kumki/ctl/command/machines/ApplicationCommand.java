@@ -96,7 +96,9 @@ public final class ApplicationCommand extends CtlCommand {
                     networks,
                     List.of(),
                     Objects.requireNonNullElse(database, defaultDatabase),
-                    Objects.requireNonNullElse(role, name));
+                    Objects.requireNonNullElse(role, name),
+                    Optional.empty(),
+                    Optional.empty());
         }
 
         /**

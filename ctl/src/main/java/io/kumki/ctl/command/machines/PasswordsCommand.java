@@ -2,6 +2,7 @@ package io.kumki.ctl.command.machines;
 
 import io.kumki.ctl.command.base.AllGroups;
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.procedure.GroupProcedures;
 import io.kumki.ctl.procedure.GroupRotation;
@@ -15,11 +16,9 @@ import io.kumki.dcs.cluster.ProcedureKind;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** The commands about the roles in {@code postgresql.authentication}. */
 @Command(
@@ -56,11 +55,7 @@ public final class PasswordsCommand extends CtlCommand {
             name = "rotate",
             description = "Give each role the next_password that the members have for it.")
     static final class Rotate extends ClusterCommand {
-        @Parameters(
-                arity = "0..1",
-                paramLabel = "CLUSTER_NAME",
-                description = "default: the configured cluster")
-        private @Nullable String name;
+        @Mixin private final ClusterName name = new ClusterName();
 
         @Option(
                 names = "--dry-run",
@@ -81,7 +76,7 @@ public final class PasswordsCommand extends CtlCommand {
                 throw wrongUsage("Give only one of --dry-run and --cancel.");
             }
             if (allGroups.given()) {
-                try (EachGroup all = allGroups.open(this, clusterName(name))) {
+                try (EachGroup all = allGroups.open(this, clusterName(name.given()))) {
                     if (cancel) {
                         new GroupProcedures(all, ProcedureKind.PASSWORD_ROTATION).cancel();
                     } else {
@@ -90,7 +85,7 @@ public final class PasswordsCommand extends CtlCommand {
                     return DONE;
                 }
             }
-            try (ClusterAccess cluster = open(clusterName(name), requiredGroup(!force))) {
+            try (ClusterAccess cluster = open(clusterName(name.given()), requiredGroup(!force))) {
                 if (cluster.allGroups()) {
                     throw groupNeeded();
                 }

@@ -1,5 +1,6 @@
 package io.kumki.ctl.command.operate;
 
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.doctor.LossWarnings;
@@ -23,8 +24,8 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * What {@code demote-cluster} and {@code promote-cluster} share: both set {@code standby_cluster}
@@ -34,11 +35,7 @@ abstract class ClusterRoleSwitch extends CtlCommand {
 
     private static final String OVERWRITE = "overwrite_from";
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(names = "--force", description = "don't ask for confirmation")
     private boolean force;
@@ -65,7 +62,7 @@ abstract class ClusterRoleSwitch extends CtlCommand {
     @Override
     public Integer call() {
         Optional<SortedMap<String, Object>> remote = remote();
-        try (ClusterAccess cluster = open(clusterName(name), OptionalInt.empty())) {
+        try (ClusterAccess cluster = open(clusterName(name.given()), OptionalInt.empty())) {
             ClusterView view = cluster.read();
             Member leader =
                     view.leaderMember()

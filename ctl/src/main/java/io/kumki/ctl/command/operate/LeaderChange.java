@@ -1,6 +1,7 @@
 package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
@@ -33,7 +34,6 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /**
  * What {@code switchover} and {@code failover} share: ask for what is missing, confirm, send the
@@ -48,11 +48,7 @@ abstract class LeaderChange extends ClusterCommand {
 
     private static final String UNSUPPORTED = "Server does not support this operation";
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(names = "--candidate", paramLabel = "NAME", description = "the member that takes over")
     private @Nullable String candidate;
@@ -91,7 +87,8 @@ abstract class LeaderChange extends ClusterCommand {
                             0,
                             Optional.of(System.getProperty("user.name") + " with kumkictl"),
                             waitLimit,
-                            leader.isPresent())
+                            leader.isPresent(),
+                            Optional.empty())
                     .withSite(site);
         }
     }
@@ -133,7 +130,7 @@ abstract class LeaderChange extends ClusterCommand {
 
     @Override
     public Integer call() {
-        String clusterName = clusterName(name);
+        String clusterName = clusterName(name.given());
         try (ClusterAccess cluster = open(clusterName, chosenGroup())) {
             Groups groups = cluster.readGroups();
             print("Current cluster topology");

@@ -2,6 +2,7 @@ package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.command.base.AllGroups;
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.ClusterName;
 import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.RoleFilter;
@@ -25,18 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 /** What {@code pause} and {@code resume} share: both set one key of the dynamic configuration. */
 abstract class PauseSwitch extends ClusterCommand {
 
     private static final Logger LOG = LoggerFactory.getLogger(PauseSwitch.class);
 
-    @Parameters(
-            arity = "0..1",
-            paramLabel = "CLUSTER_NAME",
-            description = "default: the configured cluster")
-    private @Nullable String name;
+    @Mixin private final ClusterName name = new ClusterName();
 
     @Option(names = "--wait", description = "wait until all members have applied it")
     private boolean wait;
@@ -52,7 +48,7 @@ abstract class PauseSwitch extends ClusterCommand {
         if (allGroups.given()) {
             return switchAllGroups();
         }
-        try (ClusterAccess cluster = open(clusterName(name), ownGroup())) {
+        try (ClusterAccess cluster = open(clusterName(name.given()), ownGroup())) {
             ClusterView view = cluster.read();
             if (settings(view).pause() == pausing()) {
                 throw new CtlException(
@@ -82,7 +78,7 @@ abstract class PauseSwitch extends ClusterCommand {
      * A group that has the state already is no error, so that a second run can finish the first.
      */
     private int switchAllGroups() {
-        try (EachGroup all = allGroups.open(this, clusterName(name))) {
+        try (EachGroup all = allGroups.open(this, clusterName(name.given()))) {
             List<ClusterAccess> failed = new ArrayList<>(all.despiteFailures(this::switchGroup));
             if (wait) {
                 announceWait();

@@ -1,11 +1,11 @@
 package io.kumki.ctl.command.operate;
 
 import io.kumki.ctl.command.base.ClusterCommand;
+import io.kumki.ctl.command.base.FormatOption;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.MemberTable;
 import io.kumki.ctl.members.MemberTable.Style;
-import io.kumki.ctl.output.OutputFormat;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.WriteOutcome;
@@ -13,7 +13,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import java.util.Optional;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Option;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** Deletes all keys of a cluster; always asks. */
@@ -28,11 +28,7 @@ public final class RemoveCommand extends ClusterCommand {
     @Parameters(paramLabel = "CLUSTER_NAME", description = "always required")
     private String name = "";
 
-    @Option(
-            names = {"-f", "--format"},
-            paramLabel = "FORMAT",
-            description = "${COMPLETION-CANDIDATES}")
-    private OutputFormat format = OutputFormat.pretty;
+    @Mixin private final FormatOption format = new FormatOption();
 
     @Override
     public Integer call() {
@@ -45,7 +41,7 @@ public final class RemoveCommand extends ClusterCommand {
                     MemberTable.format(
                             cluster,
                             Groups.of(cluster.group().orElse(0), view),
-                            Style.of(format),
+                            Style.of(format.chosen()),
                             false));
             confirm(view);
             WriteOutcome outcome = cluster.write(cluster.store().deleteCluster());

@@ -18,11 +18,6 @@ public record SharedRules(ClusterAccess cluster) {
     /** The rules before and after a change. */
     public record Change(List<String> before, List<String> after) {}
 
-    /** Empty if the configuration has none. */
-    public List<String> read() {
-        return rules(new DynamicConfigEdit(cluster).read().values());
-    }
-
     /** The lists that take the place of these rules in one role. Only the operator changes them. */
     List<String> ofRoles() {
         return Section.of(new DynamicConfigEdit(cluster).read().values())

@@ -256,7 +256,8 @@ public final class Survival {
                                             0,
                                             Optional.of("kumkictl survive"),
                                             WaitLimit.DEFAULT,
-                                            false),
+                                            false,
+                                            Optional.empty()),
                                     OptionalLong.empty()));
         }
         if (!view.leadership().heldBy(self) || view.config().isEmpty()) {

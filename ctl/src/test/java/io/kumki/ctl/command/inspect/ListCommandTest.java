@@ -16,6 +16,7 @@ import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
+import io.kumki.dcs.cluster.WaitLimit;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -109,7 +110,8 @@ class ListCommandTest {
                                                         Optional.empty(),
                                                         Optional.of("15.9"),
                                                         OptionalInt.empty(),
-                                                        false))),
+                                                        false,
+                                                        WaitLimit.DEFAULT))),
                                 false,
                                 false,
                                 false));

@@ -178,7 +178,8 @@ class LeaderChangeTest {
                                 0,
                                 Optional.of(System.getProperty("user.name") + " with kumkictl"),
                                 WaitLimit.DEFAULT,
-                                true));
+                                true,
+                                Optional.empty()));
     }
 
     @Test

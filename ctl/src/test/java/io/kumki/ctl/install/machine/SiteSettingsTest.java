@@ -116,7 +116,13 @@ class SiteSettingsTest {
                 new Description(
                         "shop",
                         after,
-                        new Clients(List.of(), List.of(), "shop", "app"),
+                        new Clients(
+                                List.of(),
+                                List.of(),
+                                "shop",
+                                "app",
+                                Optional.empty(),
+                                Optional.empty()),
                         new Description.Options(
                                 Optional.empty(),
                                 false,

@@ -52,12 +52,6 @@ final class AbandonedSegments {
                         .toList();
     }
 
-    /** The newest timeline that has a segment here; 0 without any. */
-    int newestTimeline() throws IOException {
-        List<String> names = segments();
-        return names.isEmpty() ? 0 : timeline(names.getLast());
-    }
-
     boolean isReady(String name) {
         return Files.exists(status(name, ".ready"));
     }
