@@ -18,6 +18,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -37,6 +38,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class VerdictIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(90);
+    private static final Pattern CLIENTS_CAN_WRITE =
+            Pattern.compile("kumki_health_answer\\{answer=\"yes\".*question=\"write\"");
 
     private final WatchedCluster watched = new WatchedCluster(3, EtcdProcess.three());
     private final TestCluster cluster = watched.cluster;
@@ -63,13 +66,16 @@ class VerdictIT {
                 "a later time",
                 verdict ->
                         !Instant.parse(verdict.path("restorable_until").asText()).isBefore(before));
+        // The metrics show the last check, during which a self-test may still have been running.
         Await.until(
                 "the metrics",
                 LIMIT,
-                () -> metrics(first).contains("kumki_health_restorable_timestamp_seconds"),
-                first::logTail);
-        assertThat(metrics(first))
-                .containsPattern("kumki_health_answer\\{answer=\"yes\".*question=\"write\"");
+                () -> {
+                    String metrics = metrics(first);
+                    return metrics.contains("kumki_health_restorable_timestamp_seconds")
+                            && CLIENTS_CAN_WRITE.matcher(metrics).find();
+                },
+                watched::doctor);
         assertThat(metrics(third)).doesNotContain("kumki_health");
         assertThat(first.status("/facts")).isEqualTo(401);
     }
