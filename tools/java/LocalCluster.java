@@ -15,6 +15,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -251,7 +252,7 @@ final class LocalCluster implements AutoCloseable {
                                     + ", timeline "
                                     + member.path("timeline").asText("unknown"));
                 }
-                return members;
+                return Collections.unmodifiableMap(members);
             }
         }
         return Map.of();

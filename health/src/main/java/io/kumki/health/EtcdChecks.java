@@ -88,7 +88,7 @@ final class EtcdChecks {
                 .flatMap(version -> VersionCheck.of(KnownVersions.ETCD, version).stream())
                 .distinct()
                 .forEach(findings::add);
-        return findings;
+        return List.copyOf(findings);
     }
 
     /** A standby can take over only through an etcd server that outlasts the leader. */

@@ -40,7 +40,7 @@ public record SiteChecks(SiteMap map, List<Report> reports) {
             findings.addAll(doubts());
             map.sites().forEach(site -> findings.addAll(lossOf(site).findings()));
         }
-        return findings;
+        return List.copyOf(findings);
     }
 
     /** Why no rehearsal of a lost site is certain. */

@@ -53,7 +53,7 @@ public final class WorkerVerdicts {
         }
         // all groups share one etcd and one map of sites, which the coordinator checks itself
         findings.removeIf(one -> one.concernsAllGroups() && one.severity() != Severity.CRITICAL);
-        return findings;
+        return List.copyOf(findings);
     }
 
     public static Finding missing(int group, String why) {

@@ -27,7 +27,7 @@ final class LiveFiles {
         } catch (NoSuchFileException _) {
             return List.of();
         }
-        return all;
+        return List.copyOf(all);
     }
 
     static void copyTree(Path from, Path to) throws IOException {

@@ -38,7 +38,7 @@ public final class ConfigTree {
         if (segments.size() > 3 && segments.subList(0, 2).equals(PARAMETERS)) {
             List<String> joined = new ArrayList<>(PARAMETERS);
             joined.add(String.join(".", segments.subList(2, segments.size())));
-            return joined;
+            return List.copyOf(joined);
         }
         return segments;
     }

@@ -102,7 +102,7 @@ public final class StoreChoice {
         Map<String, @Nullable Object> section = new TreeMap<>();
         CtlConfig.section(root, "etcd3")
                 .forEach((key, value) -> section.put(String.valueOf(key), value));
-        return section;
+        return Collections.unmodifiableMap(section);
     }
 
     private static void requireEtcd3(String store, String where) {

@@ -308,6 +308,6 @@ public final class RecoveryRules {
         }
         List<Action> actions = new ArrayList<>(StrictGate.start(s, operation));
         CleanRelease.removal(s).ifPresent(actions::addFirst);
-        return actions;
+        return List.copyOf(actions);
     }
 }

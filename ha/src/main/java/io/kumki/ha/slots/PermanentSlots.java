@@ -88,7 +88,7 @@ public final class PermanentSlots {
                                                 + " give it another name"));
                     }
                 });
-        return conflicts;
+        return List.copyOf(conflicts);
     }
 
     private static SortedSet<String> ofMembers(Situation s) {

@@ -81,7 +81,7 @@ public final class SlotPlan {
         }
         logical.forEach(
                 (name, slot) -> changes.addAll(LogicalSlots.change(s, name, slot, present)));
-        return changes;
+        return List.copyOf(changes);
     }
 
     /** Two members can't use one slot at a time: the second one gets no stream. */

@@ -52,7 +52,7 @@ final class AddressChecks {
                 reasons.add("Port " + port + " is already in use.");
             }
         }
-        return reasons;
+        return List.copyOf(reasons);
     }
 
     /** Why this address can't be published to other members. */

@@ -121,7 +121,7 @@ final class DirectoryChecks {
                 missing(program).ifPresent(reasons::add);
             }
         }
-        return reasons;
+        return List.copyOf(reasons);
     }
 
     /** What is wrong with the name configured for a program. */

@@ -95,7 +95,7 @@ public final class CitusProbes {
                     refused.add(role);
                 }
             }
-            return refused;
+            return List.copyOf(refused);
         }
     }
 

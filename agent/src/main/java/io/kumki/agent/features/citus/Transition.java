@@ -38,7 +38,7 @@ final class Transition {
                             inTheWay.get(), nextAddress(inTheWay.get(), rows, primary, wanted)));
         }
         changes.add(new NodeChange.Move(primary, wanted.primary()));
-        return changes;
+        return List.copyOf(changes);
     }
 
     /** Another address for the row that has the new primary's address. */

@@ -206,7 +206,7 @@ final class PoolerAccessRules {
                     local.add(network.toString());
                 }
             }
-            return local;
+            return List.copyOf(local);
         }
         // without the bits outside the mask, with which PgBouncer would match no client
         return rule.network().map(IpNetwork::toString).stream().toList();

@@ -191,6 +191,6 @@ public final class PgUpgrade {
                 }
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 }

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -77,7 +76,7 @@ public record ClusterLinks(Optional<Path> wal, SortedMap<Path, Path> tablespaces
     /** The entries of a directory; none if it doesn't exist. */
     public static List<Path> entries(Path directory) throws IOException {
         try (Stream<Path> listed = Files.list(directory)) {
-            return new ArrayList<>(listed.sorted().toList());
+            return listed.sorted().toList();
         } catch (NoSuchFileException e) {
             return List.of();
         }

@@ -122,7 +122,7 @@ public final class OutsidePlaces {
                 foreign.add(entry);
             }
         }
-        return foreign;
+        return List.copyOf(foreign);
     }
 
     private static String member(PostgresConfig config) throws IOException {
