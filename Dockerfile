@@ -103,6 +103,7 @@ RUN set -eux; \
     fi
 WORKDIR /src
 # First the poms alone: the artefacts they fetch stay in a layer that a change of a source leaves alone.
+COPY tools/deps/fetch-maven tools/deps/
 COPY .mvn .mvn
 COPY pom.xml ./
 COPY common/pom.xml common/
@@ -115,7 +116,11 @@ COPY agent/pom.xml agent/
 COPY ctl/pom.xml ctl/
 COPY image/pom.xml image/
 COPY tools/pom.xml tools/
-RUN [ -n "$DISTRIBUTION" ] || mvn -B -ntp -q -Dquick -DskipTests -Pdistribution,components -Ddistribution.lib=/tmp/lib -pl agent,ctl -am package
+RUN set -eu; \
+    if [ -z "$DISTRIBUTION" ]; then \
+        maven=$(tools/deps/fetch-maven); \
+        "$maven/mvn" -B -ntp -q -Dquick -DskipTests -Pdistribution,components -Ddistribution.lib=/tmp/lib -pl agent,ctl -am package; \
+    fi
 # Without packaging/image, so that a changed entry point doesn't run Maven again.
 COPY --from=sources /src .
 # The class archives name path, size and time of each jar: they are made where the jars will be, with the Java that will

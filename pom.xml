@@ -36,40 +36,39 @@
     <!-- makes jars byte-identical from identical sources -->
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
 
-    <!-- These run together (and only these were tried together): jetcd 0.8.7 is built on Vert.x 5.1,
-         and its generated code needs protobuf 3.25. -->
-    <vertx.version>5.1.6</vertx.version>
-    <vertx-grpc.version>5.1.2</vertx-grpc.version>
-    <netty.version>4.2.20.Final</netty.version>
-    <grpc.version>1.85.1</grpc.version>
+    <!-- jetcd is built on older releases of the others, so run the tests of dcs after a change. -->
+    <vertx.version>5.2.4</vertx.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <grpc.version>1.86.0</grpc.version>
     <jetcd.version>0.8.7</jetcd.version>
-    <protobuf.version>3.25.9</protobuf.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <guava.version>33.8.0-jre</guava.version>
 
-    <micrometer.version>1.17.2</micrometer.version>
+    <micrometer.version>1.18.1</micrometer.version>
     <!-- the version that Micrometer's registry depends on -->
-    <prometheus.version>1.7.0</prometheus.version>
-    <jackson.version>2.22.4</jackson.version>
-    <json-schema-validator.version>2.0.8</json-schema-validator.version>
+    <prometheus.version>1.10.0</prometheus.version>
+    <!-- Vert.x depends on Jackson 2, so Jackson 3 would be a second JSON library in the agent -->
+    <jackson.version>2.23.1</jackson.version>
+    <json-schema-validator.version>3.0.9</json-schema-validator.version>
     <snakeyaml.version>2.7</snakeyaml.version>
     <postgresql.version>42.7.15</postgresql.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.20</slf4j.version>
-    <checker-qual.version>3.55.1</checker-qual.version>
+    <checker-qual.version>4.5.0</checker-qual.version>
     <jspecify.version>1.0.1</jspecify.version>
 
-    <record-builder.version>49</record-builder.version>
+    <record-builder.version>52</record-builder.version>
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <flyway.version>11.7.2</flyway.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <flyway.version>13.15.0</flyway.version>
     <hikari.version>7.1.0</hikari.version>
-    <archunit.version>1.5.0</archunit.version>
+    <archunit.version>1.5.1</archunit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
 
-    <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
 
     <!-- tools/test/lint compiles into a directory of its own, so that it can run beside the tests -->
@@ -159,11 +158,6 @@
         </exclusions>
       </dependency>
       <dependency>
-        <groupId>io.vertx</groupId>
-        <artifactId>vertx-grpc</artifactId>
-        <version>${vertx-grpc.version}</version>
-      </dependency>
-      <dependency>
         <groupId>io.etcd</groupId>
         <artifactId>jetcd-core</artifactId>
         <version>${jetcd.version}</version>
@@ -190,6 +184,11 @@
         <groupId>com.google.protobuf</groupId>
         <artifactId>protobuf-java</artifactId>
         <version>${protobuf.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.checkerframework</groupId>
+        <artifactId>checker-qual</artifactId>
+        <version>${checker-qual.version}</version>
       </dependency>
       <dependency>
         <groupId>org.jspecify</groupId>
@@ -263,7 +262,7 @@
         <version>${json-schema-validator.version}</version>
         <exclusions>
           <exclusion>
-            <groupId>com.fasterxml.jackson.dataformat</groupId>
+            <groupId>tools.jackson.dataformat</groupId>
             <artifactId>*</artifactId>
           </exclusion>
         </exclusions>
@@ -409,7 +408,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <argLine>${test.jvm.args}</argLine>
             <trimStackTrace>false</trimStackTrace>
@@ -424,7 +423,7 @@
         </plugin>
         <plugin>
           <artifactId>maven-failsafe-plugin</artifactId>
-          <version>3.6.1</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- PostgreSQL refuses root: as root this runs the tests as the user postgres -->
             <jvm>${maven.multiModuleProjectDirectory}/tools/test/jvm/bin/java-as-postgres</jvm>
@@ -455,8 +454,7 @@
         <plugin>
           <groupId>org.codehaus.mojo</groupId>
           <artifactId>license-maven-plugin</artifactId>
-          <!-- the last one for Debian 12's Maven -->
-          <version>2.7.1</version>
+          <version>2.11.0</version>
           <configuration>
             <includedScopes>compile,runtime</includedScopes>
             <excludedGroups>io.kumki</excludedGroups>
@@ -466,12 +464,12 @@
         </plugin>
         <plugin>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.7.0</version>
+          <version>3.8.0</version>
         </plugin>
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <googleJavaFormat>
@@ -602,7 +600,8 @@
                       <message>Kumki is built with JDK 25: set JAVA_HOME to one (make does it by itself)</message>
                     </requireJavaVersion>
                     <requireMavenVersion>
-                      <version>[3.8.7,)</version>
+                      <version>[3.10,)</version>
+                      <message>Kumki is built with Maven 3.10 or later. Use make, or run ". tools/build/jdk" first</message>
                     </requireMavenVersion>
                     <dependencyConvergence/>
                     <bannedDependencies>
@@ -617,6 +616,10 @@
                         <exclude>log4j:log4j</exclude>
                         <exclude>commons-logging:commons-logging</exclude>
                       </excludes>
+                      <includes>
+                        <!-- the schema validator needs Jackson 3 -->
+                        <include>tools.jackson.*:*:*:*:test</include>
+                      </includes>
                     </bannedDependencies>
                   </rules>
                 </configuration>
