@@ -29,7 +29,8 @@ import java.util.stream.Collectors;
 final class ClientWriter implements AutoCloseable {
 
     static final Path SCRIPTS = Path.of("src/test/resources/clients").toAbsolutePath();
-    static final Path NODE_MODULES = Path.of("/var/tmp/kumki-node-pg/node_modules");
+    static final Path NODE = Path.of("/var/tmp/kumki-node-26/node");
+    static final Path NODE_MODULES = NODE.resolveSibling("node_modules");
 
     final String name;
     private final Queue<String> output = new ConcurrentLinkedQueue<>();
@@ -52,7 +53,10 @@ final class ClientWriter implements AutoCloseable {
 
     static ClientWriter node(List<Integer> ports) throws IOException {
         return script(
-                List.of("node", SCRIPTS.resolve("client.cjs").toString()), "node", "web", ports);
+                List.of(NODE.toString(), SCRIPTS.resolve("client.cjs").toString()),
+                "node",
+                "web",
+                ports);
     }
 
     private static ClientWriter script(

@@ -84,7 +84,9 @@ enum Framework {
                     Tools.with(
                             environment, "/usr/bin/python3", "-B", SCRIPTS + "with_sqlalchemy.py");
             case RAILS -> Tools.with(environment, "/usr/bin/ruby", SCRIPTS + "with_rails.rb");
-            case NODE_PG -> Tools.with(environment, "node", SCRIPTS + "with_node.cjs");
+            case NODE_PG ->
+                    Tools.with(
+                            environment, ClientWriter.NODE.toString(), SCRIPTS + "with_node.cjs");
             case JAVA ->
                     Tools.with(
                             environment,
