@@ -11,7 +11,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.sql.Connection;
-import java.sql.DriverManager;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -37,15 +36,17 @@ class CertificateRenewalIT {
             node.start();
             cluster.awaitHealthy();
             awaitReported(node, "CN=old");
-            node.execute("CREATE ROLE app LOGIN PASSWORD 'app'");
+            node.execute("CREATE ROLE app LOGIN PASSWORD '" + TestNode.PASSWORD + "'");
+            // PgBouncer shows its certificate before it can look up passwords
+            Await.until(
+                    "a login through the pooler",
+                    TestCluster.HEALTHY,
+                    () -> PooledCluster.refusal(poolerPort, "postgres", "app", "").isEmpty(),
+                    node::logTail);
             try (Connection direct = node.connect();
                     Connection pooled =
-                            DriverManager.getConnection(
-                                    "jdbc:postgresql://127.0.0.1:"
-                                            + poolerPort
-                                            + "/postgres?sslmode=require",
-                                    "app",
-                                    "app")) {
+                            TestPoolers.connect(
+                                    poolerPort, "postgres", "app", "&sslmode=require")) {
                 node.writeConfig(new YamlFile(yaml).set("postgresql.parameters.ssl", false).text());
 
                 mount(keys, "new", "old");
