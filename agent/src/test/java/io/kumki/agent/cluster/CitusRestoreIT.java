@@ -47,11 +47,13 @@ class CitusRestoreIT {
                     .contains(
                             "Group 2: The diff backup",
                             ctl.exits(0, "citus backup --list").lines().toList().getLast());
+            // the coordinator may create another point by itself, which would include the mistake
+            String beforeTheMistake = RestoreCluster.now();
             citus.sql("DELETE FROM accounts WHERE id > 5; UPDATE accounts SET balance = 1");
             ctl.exits(0, "switchover --force --group 1");
             citus.awaitRegistered();
 
-            System.out.println(ctl.exits(0, "restore --force --to-time", RestoreCluster.now()));
+            System.out.println(ctl.exits(0, "restore --force --to-time", beforeTheMistake));
             citus.awaitRegistered();
             citus.await("balanced accounts", () -> citus.sql(STATE).equals(List.of("20 0")));
             assertThat(citus.sql("SELECT balance < 0 FROM accounts WHERE id = 1"))
