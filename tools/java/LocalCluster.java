@@ -1,5 +1,6 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -107,9 +108,13 @@ final class LocalCluster implements AutoCloseable {
 
     /** As if the machine died: agent and server at once. */
     void killNode(Node node) {
-        Optional<Long> postmaster = postmaster(node);
+        long postmaster =
+                postmaster(node)
+                        .orElseThrow(() ->
+                                new IllegalStateException(
+                                        "can't find the server of " + node.name() + " to kill it"));
         node.agent().get().destroyForcibly();
-        postmaster.ifPresent(pid -> kill("-KILL", pid));
+        kill("-KILL", postmaster);
     }
 
     void startEtcd() throws IOException {
@@ -327,15 +332,21 @@ final class LocalCluster implements AutoCloseable {
     }
 
     /** The server's process, if it lives and works in the node's data directory. */
-    static Optional<Long> postmaster(Node node) {
+    Optional<Long> postmaster(Node node) {
         try {
             long pid =
                     Long.parseLong(
                             Files.readAllLines(node.data().resolve("postmaster.pid"))
                                     .getFirst()
                                     .strip());
-            Path cwd = Files.readSymbolicLink(Path.of("/proc/" + pid + "/cwd"));
-            return cwd.equals(node.data().toRealPath()) ? Optional.of(pid) : Optional.empty();
+            // In a container, root may not read this link of another user's process.
+            List<String> command = new ArrayList<>(asUser);
+            command.addAll(List.of("readlink", "/proc/" + pid + "/cwd"));
+            try (BufferedReader output = new ProcessBuilder(command).start().inputReader()) {
+                return node.data().toRealPath().toString().equals(output.readLine())
+                        ? Optional.of(pid)
+                        : Optional.empty();
+            }
         } catch (IOException | NumberFormatException e) {
             return Optional.empty();
         }

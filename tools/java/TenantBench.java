@@ -170,8 +170,7 @@ public class TenantBench {
     /** Of the leader's agent, its server, and the server's running and ended processes. */
     private double cpuSeconds() throws IOException {
         LocalCluster.Node leader = leader();
-        ProcessHandle server =
-                LocalCluster.postmaster(leader).flatMap(ProcessHandle::of).orElseThrow();
+        ProcessHandle server = cluster.postmaster(leader).flatMap(ProcessHandle::of).orElseThrow();
         String stat = Files.readString(Path.of("/proc/" + server.pid() + "/stat"));
         String[] fields = stat.substring(stat.lastIndexOf(')') + 2).split(" ", -1);
         double ended = (Long.parseLong(fields[13]) + Long.parseLong(fields[14])) / 100.0;

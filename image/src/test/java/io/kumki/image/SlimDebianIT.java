@@ -10,29 +10,41 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The first step of README's commands on a slim Debian, which has no directories for manuals. */
+/**
+ * README's demo in a slim container. It has no directories for manuals, and root can't inspect
+ * other users' processes there.
+ */
 @Tag("manual")
 class SlimDebianIT {
 
+    private static final String DEMO =
+            """
+            cd /src
+            cp -r --parents tools packaging target/kumki /root
+            /root/tools/deps/install demo
+            /root/tools/demo --check
+            """;
+
     @Test
-    void theInstallerLeavesAWorkingJdk() throws IOException {
+    void theDemoInstallsItsProgramsAndFailsOver() throws IOException {
         Docker.assumeEngine();
 
         String output =
                 Programs.output(
-                        Duration.ofMinutes(5),
+                        Duration.ofMinutes(10),
                         Map.of(),
                         List.of(
                                 "docker",
                                 "run",
                                 "--rm",
+                                "--init",
                                 "--label=" + Docker.RUN_LABEL + "=" + Docker.RUN,
                                 "--volume=" + Path.of("..").toRealPath() + ":/src:ro",
                                 Docker.BASE,
                                 "sh",
-                                "-c",
-                                "/src/tools/deps/install build && javac -version"));
+                                "-ec",
+                                DEMO));
 
-        assertThat(output).contains("javac 25");
+        assertThat(output).contains("check passed");
     }
 }
