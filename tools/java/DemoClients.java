@@ -22,8 +22,8 @@ final class DemoClients {
     private static final Duration BETWEEN_REQUESTS = Duration.ofMillis(200);
 
     private final LocalCluster cluster;
-    private final int writePort = LocalCluster.port(5000);
-    private final int readPort = LocalCluster.port(5001);
+    private final int writePort = Ports.free(5000);
+    private final int readPort = Ports.free(5001);
     private final AtomicLong requests = new AtomicLong();
     private final AtomicLong errors = new AtomicLong();
     private final AtomicLong longestNanos = new AtomicLong();

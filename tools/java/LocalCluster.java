@@ -1,9 +1,6 @@
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -18,13 +15,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
@@ -44,7 +38,7 @@ final class LocalCluster implements AutoCloseable {
     final Path distribution;
     final Path home;
     final List<Node> nodes = new ArrayList<>();
-    private final List<String> asUser;
+    private final Processes processes;
     private final HttpClient http =
             HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(1)).build();
     private final ObjectMapper json = new ObjectMapper();
@@ -75,7 +69,7 @@ final class LocalCluster implements AutoCloseable {
     LocalCluster(Path distribution, Path home, List<String> asUser) {
         this.distribution = distribution;
         this.home = home;
-        this.asUser = asUser;
+        this.processes = new Processes(asUser);
     }
 
     /** Starts etcd and three nodes and waits until the cluster is healthy. */
@@ -114,14 +108,14 @@ final class LocalCluster implements AutoCloseable {
                                 new IllegalStateException(
                                         "can't find the server of " + node.name() + " to kill it"));
         node.agent().get().destroyForcibly();
-        kill("-KILL", postmaster);
+        Processes.kill("-KILL", postmaster);
     }
 
     void startEtcd() throws IOException {
-        etcdPort = port(2379);
-        int peerPort = port(2380);
+        etcdPort = Ports.free(2379);
+        int peerPort = Ports.free(2380);
         Path dir = Files.createDirectories(home.resolve("etcd"));
-        own(dir);
+        processes.own(dir);
         String peers =
                 IntStream.rangeClosed(1, etcdMembers)
                         .mapToObj(i -> "demo%d=http://127.0.0.%1$d:%d".formatted(i, peerPort))
@@ -153,9 +147,13 @@ final class LocalCluster implements AutoCloseable {
         Files.createDirectories(dir);
         Node node =
                 new Node(
-                        name, port(preferredRest), port(preferredPg), dir, new AtomicReference<>());
+                        name,
+                        Ports.free(preferredRest),
+                        Ports.free(preferredPg),
+                        dir,
+                        new AtomicReference<>());
         Files.writeString(node.config(), config(node));
-        own(dir);
+        processes.own(dir);
         startAgent(node);
         return node;
     }
@@ -308,27 +306,21 @@ final class LocalCluster implements AutoCloseable {
             return;
         }
         for (Node node : nodes) {
-            terminate(node.agent().get());
+            Processes.terminate(node.agent().get());
         }
         for (Node node : nodes) {
-            if (!waitFor(node.agent().get(), STOP_LIMIT)) {
+            if (!Processes.waitFor(node.agent().get(), STOP_LIMIT)) {
                 node.agent().get().destroyForcibly();
             }
-            postmaster(node).ifPresent(pid -> kill("-QUIT", pid));
+            postmaster(node).ifPresent(pid -> Processes.kill("-QUIT", pid));
         }
         for (Process member : etcd) {
-            terminate(member);
-            if (!waitFor(member, STOP_LIMIT)) {
+            Processes.terminate(member);
+            if (!Processes.waitFor(member, STOP_LIMIT)) {
                 member.destroyForcibly();
             }
         }
         etcd.clear();
-    }
-
-    private static void terminate(Process process) {
-        if (process != null) {
-            process.destroy();
-        }
     }
 
     /** The server's process, if it lives and works in the node's data directory. */
@@ -339,83 +331,17 @@ final class LocalCluster implements AutoCloseable {
                             Files.readAllLines(node.data().resolve("postmaster.pid"))
                                     .getFirst()
                                     .strip());
-            // In a container, root may not read this link of another user's process.
-            List<String> command = new ArrayList<>(asUser);
-            command.addAll(List.of("readlink", "/proc/" + pid + "/cwd"));
-            try (BufferedReader output = new ProcessBuilder(command).start().inputReader()) {
-                return node.data().toRealPath().toString().equals(output.readLine())
-                        ? Optional.of(pid)
-                        : Optional.empty();
-            }
+            return processes.worksIn(pid, node.data()) ? Optional.of(pid) : Optional.empty();
         } catch (IOException | NumberFormatException e) {
             return Optional.empty();
-        }
-    }
-
-    static void kill(String signal, long pid) {
-        try {
-            waitFor(
-                    new ProcessBuilder("kill", signal, Long.toString(pid)).start(),
-                    Duration.ofSeconds(5));
-        } catch (IOException e) {
-            System.err.println("demo: can't signal process " + pid + ": " + e.getMessage());
-        }
-    }
-
-    private static boolean waitFor(Process process, Duration limit) {
-        try {
-            return process == null || process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            return false;
         }
     }
 
     // ---- tools
     // ---------------------------------------------------------------------------------------------------------
 
-    /**
-     * In a session of its own: Ctrl-C in the terminal is for the demo, which then ends everything
-     * in order.
-     */
     Process run(Path log, List<String> command) throws IOException {
-        List<String> whole = new ArrayList<>(List.of("setsid"));
-        whole.addAll(asUser);
-        whole.addAll(command);
-        return new ProcessBuilder(whole)
-                .redirectErrorStream(true)
-                .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
-                .directory(home.toFile())
-                .start();
-    }
-
-    /** Gives a directory to the user that the servers run as. */
-    private void own(Path dir) throws IOException {
-        if (!asUser.isEmpty()) {
-            waitFor(
-                    new ProcessBuilder("chown", "-R", "postgres:postgres", dir.toString()).start(),
-                    Duration.ofSeconds(10));
-        }
-    }
-
-    /** Another cluster's port is free while its server restarts, so none is offered twice. */
-    private static final Set<Integer> OFFERED = new HashSet<>();
-
-    /** Linux gives outgoing connections the ports from this one on. */
-    private static final int FIRST_EPHEMERAL_PORT = 32_768;
-
-    /** The preferred port if it is free, else the next free one. */
-    static int port(int preferred) {
-        for (int candidate = preferred; candidate < FIRST_EPHEMERAL_PORT; candidate++) {
-            try (var _ = new ServerSocket(candidate, 1, InetAddress.getLoopbackAddress())) {
-                if (OFFERED.add(candidate)) {
-                    return candidate;
-                }
-            } catch (IOException _) {
-                // taken, so the next one is tried
-            }
-        }
-        throw new IllegalStateException("no free port on loopback");
+        return processes.start(home, log, command);
     }
 
     Optional<JsonNode> get(String url) {

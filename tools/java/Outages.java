@@ -78,7 +78,7 @@ final class Outages {
         send(leader, "PATCH", "/config", "{\"crash_loop_limit\":0}");
         try (WriteProbe probe = new WriteProbe(cluster)) {
             awaitWrites(probe, MANY_WRITES);
-            LocalCluster.kill("-KILL", cluster.postmaster(leader).orElseThrow());
+            Processes.kill("-KILL", cluster.postmaster(leader).orElseThrow());
             awaitWrites(probe, MANY_WRITES);
             return probe.longestGapMs();
         }

@@ -84,7 +84,7 @@ public class PoolerBench {
                     "\npgbouncer: {enabled: true, listen: '127.0.0.1:%d', program: '%s', parameters: {%s}}\n"
                             .formatted(ports.get(reset.name()), program, reset.settings()),
                     StandardOpenOption.APPEND);
-            LocalCluster.kill("-HUP", node.agent().get().pid());
+            Processes.kill("-HUP", node.agent().get().pid());
             cluster.await(
                     "pooler of " + node.name(),
                     LocalCluster.HEALTHY_LIMIT,
