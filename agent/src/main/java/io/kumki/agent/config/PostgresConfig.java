@@ -29,8 +29,7 @@ import java.util.stream.Stream;
  * @param createReplicaMethods names in order, {@code basebackup} if none is configured
  * @param replicaMethods options of each replica method by its name; {@code basebackup}'s as
  *     configured (map or list)
- * @param managesStandbySlots whether {@code synchronized_standby_slots} follows the synchronous
- *     standbys
+ * @param standbySlots whether {@code synchronized_standby_slots} follows the synchronous standbys
  * @param otherRoles empty unless a setting depends on the role. This record then has the leader's
  *     settings
  */
@@ -54,7 +53,7 @@ public record PostgresConfig(
         Duration pgCtlTimeout,
         Sockets sockets,
         Map<String, String> defaults,
-        boolean managesStandbySlots,
+        StandbySlots standbySlots,
         Map<ServerRole, PostgresConfig> otherRoles) {
 
     /** The server parameter that records the cluster's namespace in etcd. */
@@ -222,8 +221,26 @@ public record PostgresConfig(
             Optional<String> prePromote,
             Optional<String> beforeStop) {}
 
-    /** Whether own connections go through a unix socket, for the superuser and for replication. */
-    public record Sockets(boolean superuser, boolean replication, Optional<String> krbsrvname) {}
+    /**
+     * How local connections work.
+     *
+     * @param superuser whether the agent uses a unix socket as the superuser
+     * @param replication whether it does so as the replication role
+     * @param trustsLocalUsers whether {@code bootstrap.initdb} asks for the method {@code trust}
+     */
+    public record Sockets(
+            boolean superuser,
+            boolean replication,
+            Optional<String> krbsrvname,
+            boolean trustsLocalUsers) {}
+
+    /** When {@code synchronized_standby_slots} follows the synchronous standbys. */
+    public enum StandbySlots {
+        NEVER,
+        /** Unless the user has set the parameter, in any of the server's files. */
+        BY_DEFAULT,
+        ALWAYS
+    }
 
     /** The roles that have a {@code next_password}. */
     public List<Credentials> rotatingRoles() {
@@ -261,7 +278,7 @@ public record PostgresConfig(
                 pgCtlTimeout,
                 sockets,
                 defaults,
-                managesStandbySlots,
+                standbySlots,
                 others);
     }
 

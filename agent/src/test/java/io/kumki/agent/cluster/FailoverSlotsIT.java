@@ -37,11 +37,16 @@ class FailoverSlotsIT {
         assumeTrue(
                 Files.exists(PROGRAMS.resolve("complete")),
                 "NOT TESTED: run tools/deps/fetch-upgrade-programs 17");
-        String settings = "manage_synchronized_standby_slots: true\nsynchronous_mode: " + mode;
+        // one run names the setting, and the other has its default
+        boolean named = mode.equals("quorum");
+        String settings =
+                (named ? "manage_synchronized_standby_slots: true\n" : "")
+                        + "synchronous_mode: "
+                        + mode;
         try (TestCluster three =
                 TestCluster.prepare(3, new TestCluster.Settings(20, 1, 5, settings, ""))) {
             cluster = three;
-            TestNode primary = start();
+            TestNode primary = start(named);
             List<TestNode> synchronous = awaitSynchronous(primary, mode.equals("quorum") ? 2 : 1);
             TestNode dead = synchronous.getFirst();
             TestNode successor =
@@ -75,21 +80,30 @@ class FailoverSlotsIT {
             await("strict mode", () -> !successor.query(SLOTS).isEmpty());
             assertConsumerWaits(successor, 5);
 
-            successor.send("PATCH", "/config", "{\"manage_synchronized_standby_slots\": false}");
+            String own = "{\"parameters\": {\"synchronized_standby_slots\": \"n1,n2,n3\"}}";
+            successor.send(
+                    "PATCH",
+                    "/config",
+                    named
+                            ? "{\"manage_synchronized_standby_slots\": false}"
+                            : "{\"postgresql\": " + own + "}");
             await(
                     "the user's value",
                     () -> successor.query(SLOTS).equals(names(cluster.others(successor))));
         }
     }
 
-    private TestNode start() {
+    private TestNode start(boolean withOwnList) {
         for (TestNode node : cluster.nodes) {
             node.edit(file ->
                     file.set("postgresql.bin_dir", PROGRAMS + "/bin")
                             .set(DCS_PARAMETERS + ".wal_level", "logical")
                             .set(DCS_PARAMETERS + ".hot_standby_feedback", "on")
-                            .set(DCS_PARAMETERS + ".sync_replication_slots", "on")
-                            .set(DCS_PARAMETERS + ".synchronized_standby_slots", "'n1,n2,n3'"));
+                            .set(DCS_PARAMETERS + ".sync_replication_slots", "on"));
+            if (withOwnList) {
+                node.edit(file ->
+                        file.set(DCS_PARAMETERS + ".synchronized_standby_slots", "'n1,n2,n3'"));
+            }
             node.start();
         }
         cluster.awaitHealthy();

@@ -69,7 +69,7 @@ class BusyServerIT {
                             pg.config,
                             pg.config.listen(),
                             pg.config.files(),
-                            new PostgresConfig.Sockets(true, true, Optional.empty()),
+                            new PostgresConfig.Sockets(true, true, Optional.empty(), false),
                             pg.config.pgHba(),
                             List.of());
             Path socket = pg.home.resolve(".s.PGSQL." + pg.port);

@@ -111,7 +111,7 @@ class ScriptsIT {
                                 pg.config,
                                 pg.config.listen(),
                                 pg.config.files(),
-                                new PostgresConfig.Sockets(true, false, Optional.empty()),
+                                new PostgresConfig.Sockets(true, false, Optional.empty(), false),
                                 List.of(),
                                 List.of())));
         String ready = pg.config.files().binDir().orElseThrow().resolve("pg_isready").toString();

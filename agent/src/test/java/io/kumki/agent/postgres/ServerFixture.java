@@ -45,7 +45,7 @@ public final class ServerFixture implements AutoCloseable {
     public final String name;
     public final Path home;
     public final int port;
-    public final PostgresConfig config;
+    public PostgresConfig config;
     public final LocalPostgres server;
     private final Optional<Path> binDir;
 
@@ -123,9 +123,9 @@ public final class ServerFixture implements AutoCloseable {
                 new TreeMap<>(),
                 new PostgresConfig.Scripts(new TreeMap<>(), Optional.empty(), Optional.empty()),
                 LIMIT,
-                new PostgresConfig.Sockets(false, false, Optional.empty()),
+                new PostgresConfig.Sockets(false, false, Optional.empty(), false),
                 Map.of(),
-                false,
+                PostgresConfig.StandbySlots.NEVER,
                 Map.of());
     }
 
@@ -152,7 +152,7 @@ public final class ServerFixture implements AutoCloseable {
                 config.pgCtlTimeout(),
                 config.sockets(),
                 Map.of(),
-                false,
+                PostgresConfig.StandbySlots.NEVER,
                 Map.of());
     }
 
@@ -195,7 +195,7 @@ public final class ServerFixture implements AutoCloseable {
                 config.pgCtlTimeout(),
                 sockets,
                 Map.of(),
-                false,
+                PostgresConfig.StandbySlots.NEVER,
                 otherRoles);
     }
 

@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -100,7 +101,8 @@ public enum ClusterSetting {
             "master_stop_timeout"),
     STANDBY_CLUSTER(new Remote(), ""),
     SYNCHRONOUS_MODE(
-            new Synchronous(), "whether commits [wait for standbys](../options/synchronous.md)"),
+            new Synchronous(),
+            "whether commits [wait for standbys](../options/synchronous.md). The leader writes this default once no member runs Patroni"),
     SYNCHRONOUS_MODE_STRICT(new Flag(), "commits also wait while there is no standby"),
     SYNCHRONOUS_NODE_COUNT(
             Count.from(0, 1),
@@ -191,7 +193,9 @@ public enum ClusterSetting {
      * @throws ClassCastException unless the type is a {@link Scalar}
      */
     public Object plainValue(Map<String, ? extends @Nullable Object> config) {
-        return switch (read(config)) {
+        // the leader writes the first of these keys, and applies the second without writing it
+        boolean onIfAbsent = this == SYNCHRONOUS_MODE || this == MANAGE_SYNCHRONIZED_STANDBY_SLOTS;
+        return switch (read(onIfAbsent && config.get(key) == null ? Map.of(key, true) : config)) {
             case Duration time -> time.toSeconds();
             case Enum<?> word -> word.name().toLowerCase(Locale.ROOT);
             case Object other -> other;
@@ -200,6 +204,11 @@ public enum ClusterSetting {
 
     boolean flag(Map<String, ? extends @Nullable Object> config) {
         return (Boolean) read(config);
+    }
+
+    /** Empty if the key is absent. */
+    Optional<Boolean> writtenFlag(Map<String, ? extends @Nullable Object> config) {
+        return Optional.ofNullable(config.get(key)).map(_ -> flag(config));
     }
 
     long number(Map<String, ? extends @Nullable Object> config) {

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     primary_stall_timeout} is there, even as 0
  * @param primaryStopTimeout limit for stopping a primary in synchronous mode; zero: none
  * @param checkTimeline refuse candidates on an older timeline
+ * @param manageSynchronizedStandbySlots empty if the key is absent
  * @param standbyCluster the remote this cluster follows as a whole
  * @param memberSlotsTtl how long the slot of an absent member is kept; zero: not at all
  * @param crashLoop when repeated crashes of a primary count as a crash loop
@@ -45,7 +46,7 @@ public record ClusterSettings(
         SynchronousMode synchronousMode,
         boolean synchronousModeStrict,
         int synchronousNodeCount,
-        boolean manageSynchronizedStandbySlots,
+        Optional<Boolean> manageSynchronizedStandbySlots,
         Optional<StandbyCluster> standbyCluster,
         Duration memberSlotsTtl,
         CrashLoop crashLoop,
@@ -173,7 +174,7 @@ public record ClusterSettings(
                         : (SynchronousMode) ClusterSetting.SYNCHRONOUS_MODE.read(values),
                 strict,
                 Math.max(ClusterSetting.SYNCHRONOUS_NODE_COUNT.count(values), strict ? 1 : 0),
-                ClusterSetting.MANAGE_SYNCHRONIZED_STANDBY_SLOTS.flag(values),
+                ClusterSetting.MANAGE_SYNCHRONIZED_STANDBY_SLOTS.writtenFlag(values),
                 standbyCluster,
                 ClusterSetting.MEMBER_SLOTS_TTL.duration(values),
                 new CrashLoop(

@@ -7,6 +7,7 @@ import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.config.PostgresConfig.Listen;
+import io.kumki.agent.config.PostgresConfig.StandbySlots;
 import io.kumki.config.HostPort;
 import io.kumki.config.Section;
 import io.kumki.config.schema.Key;
@@ -178,21 +179,27 @@ final class PostgresMerge {
                 new PostgresConfig.Sockets(
                         PostgresKey.USE_UNIX_SOCKET.flag(merged),
                         PostgresKey.USE_UNIX_SOCKET_REPL.flag(merged),
-                        PostgresKey.KRBSRVNAME.text(merged)),
+                        PostgresKey.KRBSRVNAME.text(merged),
+                        node.bootstrap().initdbOptions().stream()
+                                .anyMatch(option -> option.matches("--auth(-host|-local)?=trust"))),
                 defaults,
-                managesStandbySlots(settings),
+                standbySlots(settings),
                 otherRoles);
     }
 
-    private boolean managesStandbySlots(ClusterSettings settings) {
+    private StandbySlots standbySlots(ClusterSettings settings) {
         boolean possible =
                 settings.synchronousMode() != ClusterSettings.SynchronousMode.OFF
                         && PostgresKey.USE_SLOTS.flag(dynamic);
-        if (settings.manageSynchronizedStandbySlots() && !possible && remote.isEmpty()) {
+        Optional<Boolean> asked = settings.manageSynchronizedStandbySlots();
+        if (asked.orElse(false) && !possible && remote.isEmpty()) {
             warnings.add(
                     "manage_synchronized_standby_slots has no effect, because it needs synchronous_mode and postgresql.use_slots. Turn them on, or remove it");
         }
-        return settings.manageSynchronizedStandbySlots() && possible;
+        if (!possible || !asked.orElse(true)) {
+            return StandbySlots.NEVER;
+        }
+        return asked.isPresent() ? StandbySlots.ALWAYS : StandbySlots.BY_DEFAULT;
     }
 
     /** Adjusts the parameters, and returns the defaults. */

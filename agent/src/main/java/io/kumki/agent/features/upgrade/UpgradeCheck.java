@@ -213,7 +213,8 @@ final class UpgradeCheck {
         if (order.s().settings().synchronousMode() == ClusterSettings.SynchronousMode.OFF) {
             check.blockedCommits().ifPresent(obstacles::add);
         }
-        if (major >= SYNCHRONIZES_SLOTS && !config.managesStandbySlots()) {
+        if (major >= SYNCHRONIZES_SLOTS
+                && config.standbySlots() != PostgresConfig.StandbySlots.ALWAYS) {
             check.blockedConsumers(sandbox.configured(shelf.next(), "synchronized_standby_slots"))
                     .ifPresent(obstacles::add);
         }

@@ -3,7 +3,6 @@ package io.kumki.agent.postgres.bootstrap;
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.FromBackup;
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.process.ServerHooks;
@@ -26,7 +25,6 @@ import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.agent.postgres.sql.PgPass.Temporary;
 import io.kumki.agent.postgres.sql.RoleSql;
 import io.kumki.common.files.AtomicFiles;
-import io.kumki.common.files.ForeignText;
 import io.kumki.common.sql.SessionSettings;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -51,9 +49,6 @@ public final class Bootstrapper {
      * so it never justifies deleting data.
      */
     public static final String INCOMPLETE = KumkiFile.FIRST_START.text();
-
-    /** initdb on a slow disk with fsync. */
-    private static final Duration INITDB_LIMIT = Duration.ofMinutes(30);
 
     /** Restoring a backup or filling a schema may take long, but still needs a limit. */
     public static final Duration SCRIPT_LIMIT = Duration.ofHours(24);
@@ -105,7 +100,8 @@ public final class Bootstrapper {
         }
         // loads the JDBC driver while initdb runs
         Thread.startVirtualThread(DriverManager::getDrivers);
-        ProgramRun run = initdb(bootstrap, cancellation);
+        Initdb initdb = new Initdb(installation, bootstrap);
+        ProgramRun run = initdb.run(cancellation);
         markMade(dataDir);
         if (cancellation.cancelled()) {
             return new OperationResult.Cancelled();
@@ -113,7 +109,7 @@ public final class Bootstrapper {
         if (!run.succeeded()) {
             return new OperationResult.Failed("initdb failed: " + run.summary());
         }
-        appendAccess(bootstrap);
+        initdb.writeAccess();
         installation.override(HeldArchive.parameters(installation.major()));
         return starter.start(
                         new Role.Primary(),
@@ -129,6 +125,10 @@ public final class Bootstrapper {
         if (!bootstrap.initdbProblems().isEmpty()) {
             return Optional.of(
                     "initdb was not run: " + String.join("; ", bootstrap.initdbProblems()));
+        }
+        Optional<String> obstacle = new Initdb(installation, bootstrap).obstacle();
+        if (obstacle.isPresent()) {
+            return obstacle.map(why -> "initdb was not run: " + why);
         }
         if (Files.exists(dataDir.resolve("lost+found"))) {
             return Optional.of(
@@ -211,44 +211,6 @@ public final class Bootstrapper {
         if (place.system().isPresent()) {
             AtomicFiles.replace(dataDir.resolve(INCOMPLETE), "", AtomicFiles.Access.in(dataDir));
         }
-    }
-
-    private ProgramRun initdb(BootstrapConfig bootstrap, Cancellation cancellation)
-            throws IOException {
-        PostgresConfig config = installation.config();
-        List<String> arguments = new ArrayList<>(bootstrap.initdbOptions());
-        arguments.add("--pgdata=" + installation.dataDir());
-        Credentials superuser = config.superuser();
-        superuser.username().ifPresent(name -> arguments.add("--username=" + name));
-        ProgramCall call =
-                installation
-                        .programs()
-                        .callInOwnLocale("initdb")
-                        .within(INITDB_LIMIT)
-                        .cancelledBy(cancellation);
-        if (superuser.password().isEmpty()) {
-            return Programs.run(call.plus(arguments));
-        }
-        try (Temporary file =
-                PgPass.temporary(config.files().pgpass(), List.of(superuser.password().get()))) {
-            arguments.add("--pwfile=" + file.file());
-            return Programs.run(call.plus(arguments));
-        }
-    }
-
-    private void appendAccess(BootstrapConfig bootstrap) throws IOException {
-        PostgresConfig config = installation.config();
-        Path file = installation.dataDir().resolve("pg_hba.conf");
-        if (bootstrap.pgHba().isEmpty()
-                || !config.pgHba().isEmpty()
-                || config.parameters().containsKey("hba_file")) {
-            return;
-        }
-        String lines = "\n" + String.join("\n", bootstrap.pgHba()) + "\n";
-        AtomicFiles.replace(
-                file,
-                ForeignText.read(file) + lines,
-                AtomicFiles.Access.in(installation.dataDir()));
     }
 
     /**
@@ -357,6 +319,8 @@ public final class Bootstrapper {
                     Programs.run(
                             passFile.give(
                                     ProgramCall.of(words)
+                                            // a custom bootstrap's socket isn't in the usual place
+                                            .with("PGHOST", at.host())
                                             .with(
                                                     "PGOPTIONS",
                                                     "-c synchronous_commit=local "

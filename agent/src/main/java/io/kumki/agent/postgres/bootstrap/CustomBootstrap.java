@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.bootstrap;
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.process.ServerStarter;
 import io.kumki.agent.postgres.process.ServerStopper;
 import io.kumki.agent.postgres.process.ShutdownListener;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates a cluster with the operator's own command, such as the restore of a backup, and lets it
@@ -50,6 +52,9 @@ public final class CustomBootstrap {
     private final ServerStarter starter;
     private final ServerStopper stopper;
     private final BootstrapAccess access;
+
+    /** The private directory of the server's socket, while the temporary rules are in force. */
+    private volatile @Nullable ServerHome home;
 
     public CustomBootstrap(ServerSetup installation, ServerStarter starter, ServerStopper stopper) {
         this.installation = installation;
@@ -110,12 +115,20 @@ public final class CustomBootstrap {
                             + ", and there is no other: set postgresql.pg_hba");
         }
         access.restrict();
-        return starter.start(
-                        role,
-                        HeldArchive.arguments(installation.major()),
-                        Bootstrapper.SCRIPT_LIMIT,
-                        cancellation)
-                .result();
+        removeHome();
+        ServerHome socket = ServerHome.create("kumki-bootstrap");
+        home = socket;
+        List<String> arguments = new ArrayList<>(HeldArchive.arguments(installation.major()));
+        arguments.add("--unix_socket_directories=" + socket.path());
+        return starter.start(role, arguments, Bootstrapper.SCRIPT_LIMIT, cancellation).result();
+    }
+
+    private void removeHome() throws IOException {
+        ServerHome last = home;
+        if (last != null) {
+            last.close();
+            home = null;
+        }
     }
 
     private List<String> words(String command, Map<String, Object> options) {
@@ -147,6 +160,7 @@ public final class CustomBootstrap {
      */
     void discard() throws IOException {
         access.putBack();
+        removeHome();
     }
 
     /**
@@ -170,6 +184,7 @@ public final class CustomBootstrap {
         }
         if (custom) {
             access.putBack();
+            removeHome();
         }
         return starter.start(new Role.Primary(), List.of(), limit, cancellation).result();
     }

@@ -26,6 +26,7 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -389,10 +390,12 @@ public final class ServerConfiguration {
     /** A running server keeps its previous rules. Only a start fails on invalid ones. */
     private void lookAtAccessRules(ProcessIdentity server) {
         try {
+            List<String> problems = new ArrayList<>(endLocalTrust(server).stream().toList());
             List<List<Optional<String>>> wrong =
                     heartbeat.ask(
                             server, WAIT, connection -> Sql.textRows(connection, WRONG_RULES));
-            installation.accessProblems(accessProblems(wrong));
+            problems.addAll(accessProblems(wrong));
+            installation.accessProblems(problems);
             refusedRule = isLoadable(wrong) ? Optional.empty() : wrong.getFirst().getFirst();
             if (isLoadable(wrong)
                     && !files.clientsHeldOff()
@@ -409,6 +412,27 @@ public final class ServerConfiguration {
             LOG.atDebug()
                     .addKeyValue("error", e.getMessage())
                     .log("can't read the server's view of pg_hba.conf");
+        }
+    }
+
+    /** Returns why every local user can still log in as a superuser. */
+    private Optional<String> endLocalTrust(ProcessIdentity server) throws SQLException {
+        LocalTrust trust = new LocalTrust(installation.config(), files);
+        try {
+            // without a role, the data may still be another cluster's
+            if (installation.role().is(ServerRole.NONE) || !trust.isOpen()) {
+                return Optional.empty();
+            }
+            LocalTrust.Roles roles = heartbeat.ask(server, WAIT, trust::ask);
+            if (trust.close(roles) && process.signal(server, Signal.HUP)) {
+                LOG.atWarn()
+                        .addKeyValue("file", files.accessFile("pg_hba.conf"))
+                        .log(
+                                "initdb's rules admitted every local user as a superuser. Superusers and the cluster's own roles now need their passwords");
+            }
+            return roles.obstacle();
+        } catch (IOException e) {
+            return Optional.of("pg_hba: can't guard initdb's trust rules: " + e);
         }
     }
 

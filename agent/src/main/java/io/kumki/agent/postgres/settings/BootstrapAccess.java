@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Manages {@code pg_hba.conf} during a custom bootstrap. It admits only the agent, whatever roles
- * and rules the restored cluster has. These temporary rules must not outlive the bootstrap.
+ * and rules the restored cluster has. The server's socket must be private, because the agent needs
+ * no password there. These temporary rules must not outlive the bootstrap.
  *
  * <p>The original is saved twice. The copy in the data directory marks a bootstrap in progress. The
  * copy beside {@code pg_hba.conf} lets any agent restore a separate configuration directory after
@@ -87,8 +88,9 @@ public final class BootstrapAccess {
                         "host %s %s ::1/128",
                         "host %s %s samehost", // for a server that doesn't listen on loopback
                         "local %s %s")) {
-            lines.add(from.formatted("all", superuser) + " trust");
-            lines.add(from.formatted("replication", replication) + " trust");
+            String method = from.startsWith("local") ? " trust" : " md5";
+            lines.add(from.formatted("all", superuser) + method);
+            lines.add(from.formatted("replication", replication) + method);
         }
         AtomicFiles.replace(file, String.join("\n", lines) + "\n", access(file));
     }

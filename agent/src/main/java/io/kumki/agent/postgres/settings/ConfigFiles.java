@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.config.PostgresConfig.StandbySlots;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.GeneratedConf;
@@ -21,7 +22,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -128,6 +131,30 @@ public final class ConfigFiles {
         try {
             Path file = installation.inConfigDir("pg_hba.conf");
             AtomicFiles.replace(file, content, installation.access(file));
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /**
+     * Edits a {@code pg_hba.conf} that the configuration doesn't provide, and adds the mapping that
+     * {@link LocalLogins} needs.
+     *
+     * @return whether the rules have changed
+     */
+    public boolean editAccessRules(UnaryOperator<String> edit) throws IOException {
+        lock.lock();
+        try {
+            Optional<String> mapping = new LocalLogins(installation.config()).mapping();
+            Path ident = accessFile("pg_ident.conf");
+            String maps = Files.exists(ident) ? ForeignText.read(ident) : "";
+            if (mapping.isPresent() && !maps.contains(mapping.get())) {
+                AtomicFiles.replace(
+                        ident, maps + "\n" + mapping.get() + "\n", installation.access(ident));
+            }
+            Path file = accessFile("pg_hba.conf");
+            return AtomicFiles.replace(
+                    file, edit.apply(ForeignText.read(file)), installation.access(file));
         } finally {
             lock.unlock();
         }
@@ -246,9 +273,13 @@ public final class ConfigFiles {
         SortedMap<String, String> settings = new TreeMap<>(parameters);
         boolean generated = Files.exists(conf) && GeneratedConf.isGenerated(conf);
         carrySyncNames(settings, before, generated && !(role instanceof Role.Standby));
-        if (managesSlots()) {
-            // one reload changes both, so the steps that protect commits protect consumers too
-            settings.put(SYNC_SLOTS, SyncStandbys.slotsOf(settings.getOrDefault(SYNC_NAMES, "")));
+        SortedMap<String, String> defaults = new TreeMap<>(installation.config().defaults());
+        // one reload changes both, so the steps that protect commits protect consumers too
+        String slots = SyncStandbys.slotsOf(settings.getOrDefault(SYNC_NAMES, ""));
+        if (standbySlots() == StandbySlots.ALWAYS) {
+            settings.put(SYNC_SLOTS, slots);
+        } else if (standbySlots() == StandbySlots.BY_DEFAULT && !slots.isEmpty()) {
+            defaults.put(SYNC_SLOTS, slots);
         }
         if (BootstrapAccess.runs(installation.dataDir())) {
             settings.put("hba_file", accessFile("pg_hba.conf").toString());
@@ -275,7 +306,7 @@ public final class ConfigFiles {
             text.append(OF_STANDBY_LEADER);
         }
         // the last value counts, so the included file overrides these
-        text.append(GeneratedConf.lines(installation.config().defaults()));
+        text.append(GeneratedConf.lines(defaults));
         text.append(GeneratedConf.lines(PluginList.defaults(installation, before)));
         include()
                 .ifPresent(file ->
@@ -287,8 +318,10 @@ public final class ConfigFiles {
         return SpareRoom.replace(conf, text.toString(), installation.access(conf));
     }
 
-    private boolean managesSlots() {
-        return installation.config().managesStandbySlots() && installation.major() >= 17;
+    private StandbySlots standbySlots() {
+        return installation.major() >= 17
+                ? installation.config().standbySlots()
+                : StandbySlots.NEVER;
     }
 
     /**
@@ -352,7 +385,12 @@ public final class ConfigFiles {
                             : writeLines(file, config.pgHba());
         }
         if (!config.pgIdent().isEmpty() && !parameters.containsKey("ident_file")) {
-            changed |= writeLines(installation.inConfigDir("pg_ident.conf"), config.pgIdent());
+            List<String> maps =
+                    Stream.concat(
+                                    config.pgIdent().stream(),
+                                    new LocalLogins(config).mapping().stream())
+                            .toList();
+            changed |= writeLines(installation.inConfigDir("pg_ident.conf"), maps);
         }
         return changed;
     }
@@ -442,6 +480,6 @@ public final class ConfigFiles {
         boolean sync = syncNames != null && syncNames.value.isPresent();
         return RecoverySettings.NAMES.contains(name)
                 || sync && name.equals(SYNC_NAMES)
-                || name.equals(SYNC_SLOTS) && managesSlots();
+                || name.equals(SYNC_SLOTS) && standbySlots() == StandbySlots.ALWAYS;
     }
 }

@@ -1,16 +1,18 @@
 package io.kumki.agent.postgres.sql;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.common.files.ForeignText;
+import io.kumki.common.sql.Sql;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The address that the local server was started with. It stays valid after a change of {@code
@@ -25,12 +27,40 @@ public record LocalAddress(String host, int port) {
 
     /** For queries as the superuser. */
     public static LocalAddress ofSuperuser(PostgresConfig config) {
-        return of(config, config.sockets().superuser());
+        return of(config, config.sockets().superuser() || bootstraps(config) || needsPeer(config));
     }
 
     /** For connections as the replication role. */
     static LocalAddress ofReplication(PostgresConfig config) {
-        return of(config, config.sockets().replication());
+        return of(config, config.sockets().replication() || bootstraps(config));
+    }
+
+    /** A restored cluster may have other passwords, so the agent uses its private socket. */
+    private static boolean bootstraps(PostgresConfig config) {
+        return Files.exists(config.files().dataDir().resolve(KumkiFile.SAVED_ACCESS.text()));
+    }
+
+    /** Whether the superuser has no password, and the agent has written it a {@code peer} rule. */
+    private static boolean needsPeer(PostgresConfig config) {
+        if (config.superuser().password().isPresent() || !config.pgHba().isEmpty()) {
+            return false;
+        }
+        String role = config.superuser().username().orElse(System.getProperty("user.name"));
+        String rule = "\nlocal all " + Sql.identifier(role) + " peer";
+        return Stream.of(config.files().configDir(), config.files().dataDir())
+                .flatMap(directory -> read(directory.resolve("pg_hba.conf")).stream())
+                .findFirst()
+                .filter(file -> ("\n" + file).contains(rule))
+                .isPresent();
+    }
+
+    /** Empty if the file is missing or unreadable, so that the configuration decides. */
+    private static Optional<String> read(Path file) {
+        try {
+            return Optional.of(ForeignText.read(file));
+        } catch (IOException e) {
+            return Optional.empty();
+        }
     }
 
     private static LocalAddress of(PostgresConfig config, boolean bySocket) {
@@ -64,17 +94,13 @@ public record LocalAddress(String host, int port) {
 
     /** {@code postmaster.opts} holds the command line of the last start. */
     private static Optional<String> startedWith(Path dataDir) {
-        try {
-            Matcher matcher =
-                    STARTED_WITH.matcher(
-                            Files.readString(
-                                    dataDir.resolve("postmaster.opts"),
-                                    StandardCharsets.ISO_8859_1));
-            return matcher.results().map(match -> match.group(1)).reduce((_, later) -> later);
-        } catch (IOException e) {
-            // the server writes it at its start; without it the configuration is all there is
-            return Optional.empty();
-        }
+        return read(dataDir.resolve("postmaster.opts"))
+                .flatMap(line ->
+                        STARTED_WITH
+                                .matcher(line)
+                                .results()
+                                .map(match -> match.group(1))
+                                .reduce((_, later) -> later));
     }
 
     /** The host at which a server with these {@code listen_addresses} answers locally. */

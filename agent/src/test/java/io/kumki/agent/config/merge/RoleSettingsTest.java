@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.config.Configs;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.config.PostgresConfig.StandbySlots;
 import io.kumki.dcs.cluster.SettingsCheck;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -170,7 +171,22 @@ class RoleSettingsTest {
                         "manage_synchronized_standby_slots: true, synchronous_mode: %s, postgresql: {use_slots: %s}"
                                 .formatted(mode, slots));
 
-        assertThat(config.postgres().managesStandbySlots()).isEqualTo(managed);
+        assertThat(config.postgres().standbySlots())
+                .isEqualTo(managed ? StandbySlots.ALWAYS : StandbySlots.NEVER);
         assertThat(config.warnings()).hasSize(managed ? 0 : 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "'synchronous_mode: true', BY_DEFAULT",
+        "'synchronous_mode: false', NEVER",
+        "'synchronous_mode: true, manage_synchronized_standby_slots: false', NEVER"
+    })
+    void aSynchronousClusterManagesThemByDefault(String dynamic, StandbySlots expected)
+            throws Exception {
+        EffectiveConfig config = merge("", dynamic);
+
+        assertThat(config.postgres().standbySlots()).isEqualTo(expected);
+        assertThat(config.warnings()).isEmpty();
     }
 }

@@ -144,9 +144,9 @@ public final class TestServer implements AutoCloseable {
                 new PostgresConfig.Scripts(
                         Collections.emptySortedMap(), Optional.empty(), Optional.empty()),
                 Duration.ofSeconds(20),
-                new PostgresConfig.Sockets(false, false, Optional.empty()),
+                new PostgresConfig.Sockets(false, false, Optional.empty(), false),
                 Map.of(),
-                false,
+                PostgresConfig.StandbySlots.NEVER,
                 Map.of());
     }
 

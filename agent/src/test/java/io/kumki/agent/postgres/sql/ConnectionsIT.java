@@ -61,7 +61,7 @@ class ConnectionsIT {
                             pg.config,
                             pg.config.listen(),
                             pg.config.files(),
-                            new Sockets(true, true, Optional.empty()),
+                            new Sockets(true, true, Optional.empty(), false),
                             List.of("local replication replicator trust", "local all all peer"),
                             List.of());
             await(pg.server.applyConfiguration(bySocket));
