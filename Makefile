@@ -52,7 +52,7 @@ sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MO
 digest: ## checksums of the simulation's decisions; a change that only moves code keeps them
 	tools/test/run-simulation --digest 10 --mode all
 
-chaos: build ## faults for MINUTES=10 on hosts made of network namespaces, as root; SEED=, MODE=async, sync, strict, quorum, failsafe, fast, fast_quorum
+chaos: build ## faults for MINUTES=10 on hosts made of network namespaces, as root; SEED=, MODE=default, async, sync, strict, quorum, failsafe, fast, fast_quorum
 	tools/deps/install chaos
 	tools/test/run-chaos $(chaos_args)
 

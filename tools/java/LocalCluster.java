@@ -172,6 +172,7 @@ final class LocalCluster implements AutoCloseable {
             ttl: 20
             loop_wait: 2
             retry_timeout: 5
+            synchronous_mode: false # the benchmarks measure both modes, with both products
             postgresql:
               use_pg_rewind: true
               remove_data_directory_on_rewind_failure: true

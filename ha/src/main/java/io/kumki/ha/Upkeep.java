@@ -6,6 +6,7 @@ import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.history.EarlierCopy;
 import io.kumki.ha.history.Histories;
+import io.kumki.ha.keys.ConfigUpgrade;
 import io.kumki.ha.keys.RollbackMark;
 import io.kumki.ha.lifecycle.Published;
 import io.kumki.ha.model.Action;
@@ -76,7 +77,9 @@ public final class Upkeep {
             memory = memory.inSlots(it -> it.withSeenNanos(SlotPlan.seen(s)));
             leader(s.withMemory(memory), actions);
             if (s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary primary
-                    && s.ongoing().isEmpty()) {
+                    && s.ongoing().isEmpty()
+                    // a configuration that was replaced without the key keeps its protection
+                    && !ConfigUpgrade.turnsSynchronous(s)) {
                 SyncPlan.Next next = SyncPlan.next(s.withMemory(memory), primary);
                 memory = next.memory();
                 next.action().ifPresent(actions::add);
@@ -197,6 +200,7 @@ public final class Upkeep {
         if (s.cluster().config().isEmpty()) {
             actions.add(new Action.WriteOwnConfig());
         }
+        ConfigUpgrade.due(s).ifPresent(actions::add);
         if (s.settings().failsafeMode()
                 && !s.cluster().failsafe().equals(Optional.of(FailsafeRules.members(s)))) {
             actions.add(new Action.PublishFailsafe(FailsafeRules.members(s)));

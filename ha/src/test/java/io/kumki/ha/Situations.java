@@ -1184,7 +1184,8 @@ public final class Situations {
                         "shop",
                         view.siteOf(me),
                         newcomer,
-                        citus),
+                        citus,
+                        false),
                 view,
                 ClusterSettings.of(settings),
                 new LocalServer(

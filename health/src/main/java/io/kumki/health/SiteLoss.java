@@ -112,11 +112,7 @@ public record SiteLoss(Site site, SiteMap map, List<Report> reports) {
         if (!isSynchronous(settings()) || left >= needed) {
             return "";
         }
-        return settings().fastFailover()
-                ? ", and commits would wait a few seconds (fast_failover)"
-                : ", but commits could wait until the lost standby's lease runs out (at most "
-                        + settings().timing().ttl().toSeconds()
-                        + " s)";
+        return ", and commits would wait a few seconds";
     }
 
     /** Whether commits wait for standbys, so that none may be lost. */

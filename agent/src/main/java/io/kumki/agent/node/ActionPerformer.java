@@ -183,6 +183,7 @@ final class ActionPerformer {
                     written(store.putInitialize(identifier, onlyIfAbsent));
             case Action.WriteOwnConfig() ->
                     written(store.putConfig(config.ownDynamicConfig(), OptionalLong.empty()));
+            case Action.ChangeConfig change -> change(change);
             case Action.ClearRequest(OptionalLong revision) ->
                     store.putFailover(FailoverRequest.NONE, revision)
                             .map(outcome ->
@@ -471,6 +472,17 @@ final class ActionPerformer {
 
     private static Future<Outcome> done() {
         return Future.succeededFuture(DONE);
+    }
+
+    private Future<Outcome> change(Action.ChangeConfig change) {
+        return written(store.putConfig(change.values(), OptionalLong.of(change.revision())))
+                .onSuccess(outcome -> {
+                    if (outcome.equals(DONE)) {
+                        LOG.atInfo()
+                                .addKeyValue("reason", change.change())
+                                .log("the leader has changed the dynamic configuration");
+                    }
+                });
     }
 
     private Future<Outcome> written(Future<WriteOutcome> write) {

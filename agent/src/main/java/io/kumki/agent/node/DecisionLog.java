@@ -137,6 +137,7 @@ final class DecisionLog {
             case Action.TakeLeadAfterBootstrap _ -> "take the new cluster's leader key";
             case Action.RecordIdentifier _ -> "record the system identifier";
             case Action.WriteOwnConfig _ -> "write the dynamic configuration";
+            case Action.ChangeConfig _ -> "change the dynamic configuration";
             case Action.ReplaceRequest _ -> "name the candidate in the request";
             case Action.ClearRequest _ -> "clear the request for another leader";
             case Action.RefuseCommand _ -> "refuse the command";

@@ -71,12 +71,13 @@ final class MachineWatch {
         watch(List.of());
     }
 
+    /** Never a Patroni member, which would spend a thread on the idle connection. */
     private static List<Member> wanted(Situation s) {
         if (s.leads() || s.vacant() && s.server().primary()) {
             return s.synchronousMode() == ClusterSettings.SynchronousMode.OFF
                     ? List.of()
                     : OtherMembers.toAsk(s, Optional.empty()).stream()
-                            .filter(MachineWatch::runsKumki)
+                            .filter(Member::runsKumki)
                             .toList();
         }
         Optional<MemberName> leader = OtherMembers.formerLeader(s);
@@ -86,15 +87,10 @@ final class MachineWatch {
         return OtherMembers.everKnown(s, false).values().stream()
                 .filter(member ->
                         s.settings().fastFailover() || leader.equals(Optional.of(member.name())))
-                .filter(MachineWatch::runsKumki)
+                .filter(Member::runsKumki)
                 .sorted(leaderAndVotersFirst)
                 .limit(MOST_WATCHED_BY_STANDBY)
                 .toList();
-    }
-
-    /** Patroni, which reports no volumes, would spend a thread on the idle connection. */
-    private static boolean runsKumki(Member member) {
-        return member.status().fastFailover() || member.volumes().known();
     }
 
     private void watch(List<Member> members) {

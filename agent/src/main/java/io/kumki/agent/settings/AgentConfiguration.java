@@ -190,7 +190,8 @@ public final class AgentConfiguration implements ConfigurationSource {
                                 "CLUSTER",
                                 Optional.empty(),
                                 false,
-                                node.citus().isPresent())
+                                node.citus().isPresent(),
+                                node.standalone())
                         .withSite(site)
                         .withNewcomer(newcomer)
                         .inCluster(

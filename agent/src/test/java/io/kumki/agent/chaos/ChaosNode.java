@@ -24,6 +24,21 @@ final class ChaosNode {
 
     static final String PASSWORD = "chaos-Passw0rd";
 
+    private static final String REJOINS =
+            """
+            use_pg_rewind: true
+            remove_data_directory_on_rewind_failure: true
+            remove_data_directory_on_diverged_timelines: true
+            """;
+
+    private static final String ACCESS =
+            """
+            pg_hba:
+              - local all postgres peer
+              - host all all 10.77.0.0/24 scram-sha-256
+              - host replication replicator 10.77.0.0/24 scram-sha-256
+            """;
+
     private static final int TTL = 10;
     private static final int PATRONI_MINIMUM_TTL = 20;
     private static final HttpClient HTTP =
@@ -71,10 +86,11 @@ final class ChaosNode {
     }
 
     private String yaml(Mode mode, Path serverLogs) throws IOException {
+        boolean smallest = mode == Mode.DEFAULT;
         return """
         scope: chaos
         name: %1$s
-        lease_guard: required
+        %12$s
         restapi:
           listen: %2$s:8008
           connect_address: %2$s:8008
@@ -85,15 +101,13 @@ final class ChaosNode {
             %9$s
         %3$s
             postgresql:
-              use_pg_rewind: true
-              remove_data_directory_on_rewind_failure: true
-              remove_data_directory_on_diverged_timelines: true
+        %13$s
               parameters:
                 max_connections: 200
           initdb:
             - encoding: UTF8
-            - data-checksums
             - no-sync
+        %14$s
         postgresql:
           listen: %2$s:5432
           connect_address: %2$s:5432
@@ -104,10 +118,7 @@ final class ChaosNode {
             superuser: {username: postgres, password: %7$s}
             replication: {username: replicator, password: %7$s}
             rewind: {username: rewinder, password: %7$s}
-          pg_hba:
-            - local all postgres peer
-            - host all all 10.77.0.0/24 scram-sha-256
-            - host replication replicator 10.77.0.0/24 scram-sha-256
+        %15$s
           parameters:
         %11$s
             logging_collector: "on"
@@ -133,7 +144,12 @@ final class ChaosNode {
                                         options.etcdHosts().stream()
                                                 .map(host -> Hosts.address(host) + ":2379")
                                                 .toList()),
-                                parameters().indent(4).stripTrailing())
+                                parameters().indent(4).stripTrailing(),
+                                smallest ? "" : "lease_guard: required",
+                                smallest ? "" : REJOINS.indent(6).stripTrailing(),
+                                (smallest ? ACCESS.indent(2) : "    - data-checksums")
+                                        .stripTrailing(),
+                                smallest ? "" : ACCESS.indent(2).stripTrailing())
                 + (options.busy().isPresent()
                         ? BusyRepository.of(options).prepare(this, directory)
                         : "")

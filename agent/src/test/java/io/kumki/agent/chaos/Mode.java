@@ -2,7 +2,9 @@ package io.kumki.agent.chaos;
 
 /** How the cluster replicates. */
 enum Mode {
-    ASYNC(""),
+    /** The file names only what has no default, and a short lease. */
+    DEFAULT(""),
+    ASYNC("synchronous_mode: false"),
     SYNC("synchronous_mode: on"),
     STRICT("synchronous_mode: on\nsynchronous_mode_strict: true"),
     QUORUM("synchronous_mode: quorum"),

@@ -125,7 +125,7 @@ record Options(
         return new Options(
                 Duration.ofMillis((long) (Double.parseDouble(minutes) * 60_000)),
                 Long.parseLong(seed),
-                named("--mode", values.getOrDefault("--mode", "sync"), Mode.values()),
+                named("--mode", values.getOrDefault("--mode", "default"), Mode.values()),
                 Integer.parseInt(values.getOrDefault("--slot", "")),
                 Path.of(values.getOrDefault("--home", "")),
                 Path.of(values.getOrDefault("--distribution", "")),

@@ -39,7 +39,9 @@ final class CitusCluster implements AutoCloseable {
                                         + InstalledPostgres.MAJOR
                                         + "/extension/citus.control")),
                 "PostgreSQL has no Citus among its available extensions; install it to run this test");
-        cluster = TestCluster.prepare(0, TestCluster.Settings.USUAL);
+        cluster =
+                TestCluster.prepare(
+                        0, new TestCluster.Settings(20, 2, 5, "synchronous_mode: null", ""));
     }
 
     void startGroupWithBackups(int group, int size) {

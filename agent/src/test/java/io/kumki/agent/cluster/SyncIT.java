@@ -55,7 +55,7 @@ class SyncIT {
     void start() throws Exception {
         cluster =
                 TestCluster.start(
-                        3, new TestCluster.Settings(10, 1, 3, "synchronous_mode: true", ""));
+                        3, new TestCluster.Settings(10, 1, 3, "synchronous_mode: null", ""));
         cluster.awaitLeader(SOON).execute("CREATE TABLE rows (id bigint PRIMARY KEY)");
     }
 
@@ -394,7 +394,7 @@ class SyncIT {
     @Test
     @Order(8)
     void switchedOffNobodyIsDemandedAndTheKeyIsGone() throws Exception {
-        configure("{\"synchronous_mode\": null}");
+        configure("{\"synchronous_mode\": false}");
         TestNode leader = leader();
         Await.until(
                 "no demand",

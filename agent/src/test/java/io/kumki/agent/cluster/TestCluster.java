@@ -53,6 +53,13 @@ final class TestCluster implements AutoCloseable {
             this(ttl, loopWait, retryTimeout, extraDcs, tags, Set.of());
         }
 
+        /** Asynchronous unless the test names a mode. With {@code null}, the default applies. */
+        String dcs() {
+            return extraDcs.contains("synchronous_mode:")
+                    ? extraDcs
+                    : "synchronous_mode: false\n" + extraDcs;
+        }
+
         /** A test with a lease below 10 s needs the tag {@code timed}. */
         Settings withTtl(int seconds) {
             return new Settings(seconds, 1, 3, extraDcs, tags, users);
@@ -169,7 +176,7 @@ final class TestCluster implements AutoCloseable {
                         settings.ttl(),
                         settings.loopWait(),
                         settings.retryTimeout(),
-                        settings.extraDcs().indent(4).stripTrailing(),
+                        settings.dcs().indent(4).stripTrailing(),
                         node.pgPort,
                         node.data(),
                         node.dir.resolve("pgpass"),

@@ -27,6 +27,7 @@ public final class PlainSelf {
                 "CLUSTER",
                 Optional.empty(),
                 false,
+                false,
                 false);
     }
 }

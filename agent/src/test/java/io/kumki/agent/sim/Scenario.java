@@ -364,6 +364,7 @@ record Scenario(
                                 List.of(10, 2, 3),
                                 List.of(10, 2, 4),
                                 List.of(8, 1, 3)));
+        dynamic.put("synchronous_mode", false);
         dynamic.put("ttl", times.get(0));
         dynamic.put("loop_wait", times.get(1));
         dynamic.put("retry_timeout", times.get(2));

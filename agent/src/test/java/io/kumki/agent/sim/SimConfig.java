@@ -54,6 +54,7 @@ final class SimConfig implements ConfigurationSource {
                         "CLUSTER",
                         Optional.empty(),
                         false,
+                        false,
                         false)
                 .withSite(Optional.ofNullable(scenario.sites().get(name)));
     }

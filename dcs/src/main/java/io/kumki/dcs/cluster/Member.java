@@ -137,6 +137,11 @@ public record Member(
                         Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), 0);
     }
 
+    /** Patroni reports no volumes. Neither does an agent before its first look at them. */
+    public boolean runsKumki() {
+        return status.fastFailover() || volumes.known();
+    }
+
     public boolean streams() {
         return wal.replicationState().equals(Optional.of(ReplicationState.STREAMING));
     }

@@ -10,6 +10,7 @@ import io.kumki.dcs.cluster.SyncState;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -62,6 +63,21 @@ public sealed interface Action {
 
     /** Writes the local copy of the dynamic configuration to etcd, which has none. */
     record WriteOwnConfig() implements Action {}
+
+    /**
+     * Replaces the dynamic configuration, if it still has that revision.
+     *
+     * @param change what differs and why, for the log
+     */
+    record ChangeConfig(Map<String, Object> values, long revision, String change)
+            implements Action {
+
+        /** Without the values, which may hold secrets. */
+        @Override
+        public String toString() {
+            return "ChangeConfig[" + change + "]";
+        }
+    }
 
     /** Clear the failover request, if it still is the one of this revision. */
     record ClearRequest(OptionalLong revision) implements Action {}

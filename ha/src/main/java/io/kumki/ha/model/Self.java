@@ -27,6 +27,7 @@ import java.util.TreeMap;
  * @param site its zone or data centre
  * @param newcomer its data belonged to no cluster when the agent started
  * @param citus it belongs to a Citus group
+ * @param standalone it is a single server without etcd, which no member can join
  */
 @RecordBuilder
 public record Self(
@@ -44,7 +45,8 @@ public record Self(
         String cluster,
         Optional<Site> site,
         boolean newcomer,
-        boolean citus)
+        boolean citus,
+        boolean standalone)
         implements SelfBuilder.With {
 
     /** Why it must not be promoted, and why its primary must stop. */

@@ -189,10 +189,9 @@ public final class SyncChoice {
     }
 
     /**
-     * A silent machine leaves if enough others remain. With {@code fast_failover} it also leaves
-     * without a replacement, unless its stream works and it can't free the leader key alone. In
-     * strict mode the last one stays, because commits would wait anyway, and it may have to take
-     * over.
+     * A silent machine leaves if enough others remain. It also leaves without a replacement, unless
+     * its stream works and it can't free the leader key alone. In strict mode the last one stays,
+     * because commits would wait anyway, and it may have to take over.
      */
     private static List<Candidate> withoutLostMachines(
             Situation s, Answer.Primary primary, List<Candidate> eligible) {
@@ -203,8 +202,7 @@ public final class SyncChoice {
         if (answering.size() >= s.settings().synchronousNodeCount()) {
             return answering;
         }
-        if (!s.settings().fastFailover()
-                || answering.isEmpty() && s.settings().synchronousModeStrict()) {
+        if (answering.isEmpty() && s.settings().synchronousModeStrict()) {
             return eligible;
         }
         SyncDemand demand = SyncStandbys.inForce(s, primary);
@@ -215,9 +213,13 @@ public final class SyncChoice {
                                 || demand.names(one.member().name())
                                         && !silence.behindFor(
                                                 SyncSilence.STANDS, one.sender(), s.nowNanos())
-                                        && !FastFailover.mayActAlone(
-                                                s.cluster(), s.settings(), one.member().name()))
+                                        && !mayFreeKey(s, one))
                 .toList();
+    }
+
+    private static boolean mayFreeKey(Situation s, Candidate one) {
+        return s.settings().fastFailover()
+                && FastFailover.mayActAlone(s.cluster(), s.settings(), one.member().name());
     }
 
     /** The candidate of a switchover, once it is so close that commits won't wait long for it. */

@@ -177,13 +177,14 @@ class SyncStandbysTest {
                         "ANY 1 (n3)",
                         held(),
                         n3()),
-                row("without a replacement it stays", s -> s.silentMachine("n2"), "n2", held()),
                 row(
-                        "unless failovers are fast",
-                        silent("n2", 1)
-                                        .andThen(s ->
-                                                s.silentMachine("n2").set("fast_failover", true))
-                                ::apply,
+                        "without a replacement it stays while its stream works",
+                        s -> s.silentMachine("n2"),
+                        "n2",
+                        held()),
+                row(
+                        "and leaves once that stands still",
+                        silent("n2", 1).andThen(s -> s.silentMachine("n2"))::apply,
                         "",
                         held()),
                 row(
