@@ -105,7 +105,11 @@ final class AgentParts {
         this.peerTls = peerTls(node);
         this.peers =
                 new HttpPeers(
-                        vertx, clock, () -> this.node.ctl().authorization(), () -> this.peerTls);
+                        vertx,
+                        clock,
+                        () -> this.node.ctl().authorization(),
+                        () -> this.peerTls,
+                        Optional.of(configuration.token()));
         this.features = new AgentFeatures(vertx, this, image, renewCertificates);
         this.server =
                 new LocalPostgres(

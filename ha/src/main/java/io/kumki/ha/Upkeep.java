@@ -149,7 +149,8 @@ public final class Upkeep {
         Member own = Published.member(s, scheduledRestart);
         Optional<Member> stored = s.cluster().member(s.me());
         boolean sameAddresses =
-                stored.map(Member::addresses).filter(own.addresses()::equals).isPresent();
+                stored.map(member -> member.addresses().withoutToken())
+                        .equals(Optional.of(own.addresses().withoutToken()));
         if (stored.isEmpty() || sameAddresses && !stored.get().equals(own)) {
             actions.add(new Action.PublishMember(own));
         }

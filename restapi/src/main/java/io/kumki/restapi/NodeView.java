@@ -2,6 +2,7 @@ package io.kumki.restapi;
 
 import io.kumki.common.tls.CertificateReport;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
 import io.vertx.core.Future;
 import java.time.Duration;
 import java.util.List;
@@ -31,6 +32,16 @@ public interface NodeView {
 
     /** The monotonic clock that the deadlines of {@link NodeSnapshot} are on. */
     long nowNanos();
+
+    /**
+     * The members of this node's own group, for the check of a request's sender. An agent keeps
+     * them while etcd doesn't answer. Empty before its first turn.
+     */
+    default List<Member> knownMembers() {
+        return snapshot().cluster().stream()
+                .flatMap(cached -> cached.view().members().values().stream())
+                .toList();
+    }
 
     /** Empty on a node without a {@code citus} section. */
     default Optional<CitusStatus> citus() {

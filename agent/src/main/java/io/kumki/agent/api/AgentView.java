@@ -8,6 +8,7 @@ import io.kumki.agent.node.NodePublisher;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.common.tls.CertificateReport;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.restapi.BackupStatus;
 import io.kumki.restapi.Balancers;
 import io.kumki.restapi.CitusStatus;
@@ -126,6 +127,11 @@ public final class AgentView implements NodeView {
     @Override
     public NodeSnapshot snapshot() {
         return publisher.snapshot();
+    }
+
+    @Override
+    public List<Member> knownMembers() {
+        return publisher.knownMembers();
     }
 
     @Override

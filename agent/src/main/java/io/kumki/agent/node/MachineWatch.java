@@ -100,7 +100,8 @@ final class MachineWatch {
     private void watch(List<Member> members) {
         Map<Target, Runnable> obsolete = new LinkedHashMap<>(probes);
         for (Member member : members) {
-            Target target = new Target(member.name(), member.addresses(), member.leaseId());
+            Target target =
+                    new Target(member.name(), member.addresses().withoutToken(), member.leaseId());
             if (obsolete.remove(target) == null) {
                 probes.put(
                         target, parts.peers().watchMachine(member, pulse -> heard(target, pulse)));

@@ -2,6 +2,8 @@ package io.kumki.agent.node;
 
 import io.kumki.agent.peers.PrimaryWatch;
 import io.kumki.agent.time.LoopClock;
+import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Situation;
 import io.kumki.restapi.DecisionEntry;
@@ -36,6 +38,7 @@ public final class NodePublisher {
     private final DecisionLog decisions;
     private final PrimaryWatch primaries;
     private final SnapshotMaker maker;
+    private final KnownMembers members = new KnownMembers();
 
     private Optional<NodeSnapshot.CloneProgress> reportedProgress = Optional.empty();
     private @Nullable Future<NodeSnapshot> refreshing;
@@ -95,9 +98,10 @@ public final class NodePublisher {
         problems.addAll(parts.server().parameterProblems());
         List<String> rejected = new ArrayList<>(parts.config().rejectedParameters());
         rejected.addAll(parts.server().rejectedParameters());
+        Situation s = knowledge.now();
         snapshot =
                 maker.snapshot(
-                                knowledge.now(),
+                                s,
                                 knowledge.lastGood(),
                                 own.restarts().waiting(),
                                 pace.planned(),
@@ -107,9 +111,17 @@ public final class NodePublisher {
                         .withSlotsReady(parts.server().slotsReady())
                         .withRejoin(decisions.rejoin());
         snapshotNanos = OptionalLong.of(clock.nanos());
+        members.update(
+                Member.nameOnly(s.me()).withAddresses(s.self().addresses()),
+                knowledge.lastGood().map(SnapshotMaker.LastGood::view).orElse(ClusterView.EMPTY));
         events.published(clock.wall(), snapshot);
         meter.renewed(own.lease().facts().sentNanos());
         watchdog = parts.guard().watchdog();
+    }
+
+    /** See {@link KnownMembers}. On any thread. */
+    public List<Member> knownMembers() {
+        return members.all();
     }
 
     /** On any thread. */

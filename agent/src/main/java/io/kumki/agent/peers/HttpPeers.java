@@ -5,6 +5,7 @@ import io.kumki.agent.names.MemberHosts;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.common.tls.HandshakeFailure;
+import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.PeerAnswer;
@@ -51,17 +52,31 @@ public final class HttpPeers implements Peers {
     private final LoopClock clock;
     private final Supplier<Optional<String>> authorization;
     private final Supplier<ClientSSLOptions> tls;
+    private final Optional<ApiToken> ownToken;
 
-    /**
-     * @param authorization value of the {@code Authorization} header, if the members want one;
-     *     asked at each call, so that a new configuration counts at once
-     * @param tls see {@link PeerTls}; asked at each call too
-     */
+    /** For a caller that has no member key. */
     public HttpPeers(
             Vertx vertx,
             LoopClock clock,
             Supplier<Optional<String>> authorization,
             Supplier<ClientSSLOptions> tls) {
+        this(vertx, clock, authorization, tls, Optional.empty());
+    }
+
+    /**
+     * @param authorization value of the {@code Authorization} header, if the members want one;
+     *     asked at each call, so that a new configuration counts at once
+     * @param tls see {@link PeerTls}; asked at each call too
+     * @param ownToken is shown where only the receiver's URL is known. Otherwise the receiver's
+     *     token is, because a Citus worker doesn't read the keys of all groups
+     */
+    public HttpPeers(
+            Vertx vertx,
+            LoopClock clock,
+            Supplier<Optional<String>> authorization,
+            Supplier<ClientSSLOptions> tls,
+            Optional<ApiToken> ownToken) {
+        this.ownToken = ownToken;
         this.client =
                 vertx.createHttpClient(
                         new HttpClientOptions().setConnectTimeout(1_000).setKeepAlive(false),
@@ -154,7 +169,7 @@ public final class HttpPeers implements Peers {
             return Future.failedFuture(
                     new IllegalArgumentException("api_url \"" + url + "\" isn't a URL", nonsense));
         }
-        identify(request);
+        identify(request, Optional.empty());
         Future<Buffer> body =
                 opened(request).compose(open -> open.send()).compose(response -> response.body());
         return within(limit, body);
@@ -175,7 +190,7 @@ public final class HttpPeers implements Peers {
     }
 
     private Future<FailsafeReply> askFailsafe(String url, FailsafeCall call, Duration limit) {
-        return post(url, "/failsafe", FailsafeDocument.write(call), limit)
+        return post(url, ownToken, "/failsafe", FailsafeDocument.write(call), limit)
                 .map(reply ->
                         FailsafeDocument.reply(reply.status(), reply.body(), reply.headers()::get))
                 .otherwise(failure -> new FailsafeReply.Refused(message(failure)));
@@ -183,7 +198,7 @@ public final class HttpPeers implements Peers {
 
     /** Sends a worker's event to the Citus coordinator; fails unless it answers 200 in time. */
     public Future<Void> notifyCoordinator(String url, CitusEvent event, Duration limit) {
-        return post(url, "/citus", Json.write(event.fields()).toString(), limit)
+        return post(url, ownToken, "/citus", Json.write(event.fields()).toString(), limit)
                 .compose(reply ->
                         reply.status() == 200
                                 ? Future.succeededFuture()
@@ -211,7 +226,8 @@ public final class HttpPeers implements Peers {
     public Future<Optional<Map<String, @Nullable Object>>> callPooler(
             Member member, String action, Duration limit) {
         String url = member.addresses().apiUrl().orElse("");
-        return post(url, "/pooler", Json.write(Map.of("action", action)).toString(), limit)
+        String body = Json.write(Map.of("action", action)).toString();
+        return post(url, member.addresses().apiToken(), "/pooler", body, limit)
                 .compose(reply ->
                         switch (reply.status()) {
                             case 200 ->
@@ -238,7 +254,7 @@ public final class HttpPeers implements Peers {
                                         .resolve("/upgradefiles?offset=" + offset)
                                         .toString())
                         .setTimeout(limit.toMillis());
-        identify(request);
+        identify(request, ownToken);
         return within(
                 limit,
                 opened(request)
@@ -259,15 +275,22 @@ public final class HttpPeers implements Peers {
 
     /** A {@code GET} request with this member's credentials. */
     public Future<Reply> read(Member member, String path, Duration limit) {
-        return send(HttpMethod.GET, member.addresses().apiUrl().orElse(""), path, "", limit);
+        Member.Addresses to = member.addresses();
+        return send(HttpMethod.GET, to.apiUrl().orElse(""), to.apiToken(), path, "", limit);
     }
 
-    private Future<Reply> post(String url, String path, String json, Duration limit) {
-        return send(HttpMethod.POST, url, path, json, limit);
+    private Future<Reply> post(
+            String url, Optional<ApiToken> token, String path, String json, Duration limit) {
+        return send(HttpMethod.POST, url, token, path, json, limit);
     }
 
     private Future<Reply> send(
-            HttpMethod method, String url, String path, String json, Duration limit) {
+            HttpMethod method,
+            String url,
+            Optional<ApiToken> token,
+            String path,
+            String json,
+            Duration limit) {
         RequestOptions request;
         try {
             request =
@@ -281,7 +304,7 @@ public final class HttpPeers implements Peers {
                     new IllegalArgumentException(
                             "its address \"" + url + "\" isn't a URL", invalid));
         }
-        identify(request);
+        identify(request, token);
         request.putHeader("Content-Type", "application/json");
         return within(
                 limit,
@@ -304,7 +327,8 @@ public final class HttpPeers implements Peers {
                 () -> new IllegalStateException("no answer in " + limit.toMillis() + " ms"));
     }
 
-    private void identify(RequestOptions request) {
+    private void identify(RequestOptions request, Optional<ApiToken> token) {
+        token.ifPresent(shown -> request.putHeader(ApiToken.HEADER, shown.value()));
         request.putHeader("User-Agent", Versions.USER_AGENT);
         authorization.get().ifPresent(value -> request.putHeader("Authorization", value));
     }

@@ -12,6 +12,7 @@ import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.agent.postgres.settings.AdoptedParameters;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
+import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Member;
@@ -21,7 +22,9 @@ import io.kumki.dcs.cluster.StandbySection;
 import io.kumki.ha.history.RemoteSource;
 import io.kumki.ha.model.Self;
 import java.io.IOException;
+import java.security.SecureRandom;
 import java.time.Duration;
+import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,6 +47,9 @@ public final class AgentConfiguration implements ConfigurationSource {
      */
     private static final Duration COPY_WAIT = Duration.ofMillis(200);
 
+    private static final int TOKEN_BYTES = 16;
+
+    private final ApiToken token = newToken();
     private final DynamicConfigCache cache;
     private final boolean startedFromCache;
     private final Optional<Site> site;
@@ -85,6 +91,17 @@ public final class AgentConfiguration implements ConfigurationSource {
         this.effective = EffectiveConfig.merge(node, dynamic);
         warn(effective, List.of());
         warnOfBootstrap();
+    }
+
+    private static ApiToken newToken() {
+        byte[] bytes = new byte[TOKEN_BYTES];
+        new SecureRandom().nextBytes(bytes);
+        return new ApiToken(HexFormat.of().formatHex(bytes));
+    }
+
+    /** The token that this agent publishes until it ends. */
+    public ApiToken token() {
+        return token;
     }
 
     /** Where the other members reach the REST API from now on. */
@@ -170,7 +187,8 @@ public final class AgentConfiguration implements ConfigurationSource {
                                         + listen.database()),
                         Optional.of(apiUrl),
                         listen.proxyAddress()
-                                .map(address -> "postgres://" + address + "/" + listen.database()));
+                                .map(address -> "postgres://" + address + "/" + listen.database()),
+                        Optional.of(token));
         Self own =
                 new Self(
                                 new MemberName(node.name()),

@@ -78,6 +78,7 @@ final class ChaosNode {
         restapi:
           listen: %2$s:8008
           connect_address: %2$s:8008
+          allowlist: [10.77.0.0/24]
         etcd3:
           hosts: %10$s
         bootstrap:

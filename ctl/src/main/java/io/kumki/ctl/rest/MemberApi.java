@@ -3,6 +3,7 @@ package io.kumki.ctl.rest;
 import io.kumki.common.tls.HandshakeFailure;
 import io.kumki.ctl.config.CtlConfig.RestAccess;
 import io.kumki.ctl.console.AbortedException;
+import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.dcs.json.JsonText;
@@ -30,7 +31,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Requests to members' REST APIs; credentials are sent without being asked for. */
+/** Requests to members' REST APIs; credentials and the member's token are sent unasked. */
 public final class MemberApi {
 
     /** For what a member answers from memory or with one read of etcd. */
@@ -142,6 +143,9 @@ public final class MemberApi {
             Member member, HttpRequest.Builder builder, HttpResponse.BodyHandler<T> body)
             throws ApiUnreachableException {
         authorization.ifPresent(value -> builder.header("Authorization", value));
+        member.addresses()
+                .apiToken()
+                .ifPresent(token -> builder.header(ApiToken.HEADER, token.value()));
         HttpRequest request = builder.build();
         try {
             return client.send(request, body);

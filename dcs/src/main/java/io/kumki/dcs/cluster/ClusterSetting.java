@@ -119,8 +119,8 @@ public enum ClusterSetting {
             new Flag(),
             "in the image, the cluster's `pg_hba` [replaces the default rules](container-details.md#passwords-and-access)"),
     REST_MEMBERS_ONLY(
-            new Flag(),
-            "a REST API without other protection [takes changes only from members](../tasks/security.md#containers)"),
+            new Flag(true),
+            "a REST API without other protection [takes changes only from members' machines and `kumkictl`](../tasks/security.md#the-rest-api)"),
     EDITION(
             new SettingType.EditionName(),
             "the [edition of defaults](editions.md) that the cluster was created with. Only `doctor` reads it"),

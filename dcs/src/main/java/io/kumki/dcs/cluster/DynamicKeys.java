@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /** The keys of the dynamic configuration that have a meaning for Kumki or Patroni. */
 public final class DynamicKeys {
 
-    private static final List<String> TOP_LEVEL =
+    static final List<String> TOP_LEVEL =
             Stream.of(ClusterSetting.values()).flatMap(ClusterSetting::keys).toList();
 
     /** The keys of the section {@code postgresql}. */

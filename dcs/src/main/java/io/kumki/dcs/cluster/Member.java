@@ -57,12 +57,27 @@ public record Member(
      * @param connUrl {@code postgres://HOST:PORT/DATABASE}, without user and password
      * @param apiUrl {@code http(s)://HOST:PORT/patroni}
      * @param proxyUrl like {@code connUrl}, if clients should go through a proxy
+     * @param apiToken admits a client to the REST API. Patroni and older agents have none
      */
     public record Addresses(
-            Optional<String> connUrl, Optional<String> apiUrl, Optional<String> proxyUrl) {
+            Optional<String> connUrl,
+            Optional<String> apiUrl,
+            Optional<String> proxyUrl,
+            Optional<ApiToken> apiToken) {
 
         public static final Addresses NONE =
                 new Addresses(Optional.empty(), Optional.empty(), Optional.empty());
+
+        /** Without a token. */
+        public Addresses(
+                Optional<String> connUrl, Optional<String> apiUrl, Optional<String> proxyUrl) {
+            this(connUrl, apiUrl, proxyUrl, Optional.empty());
+        }
+
+        /** The part that stays the same when the agent restarts. */
+        public Addresses withoutToken() {
+            return new Addresses(connUrl, apiUrl, proxyUrl);
+        }
     }
 
     /**

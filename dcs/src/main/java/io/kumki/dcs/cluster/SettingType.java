@@ -58,11 +58,17 @@ public sealed interface SettingType {
         Object read(@Nullable Object value);
     }
 
-    /** A {@link Boolean} that is false by default. */
-    record Flag() implements Scalar {
+    /** A {@link Boolean}. */
+    record Flag(boolean standard) implements Scalar {
+
+        /** False by default. */
+        public Flag() {
+            this(false);
+        }
+
         @Override
         public Boolean read(@Nullable Object value) {
-            return LenientValues.bool(value).orElse(false);
+            return LenientValues.bool(value).orElse(standard);
         }
 
         @Override
@@ -70,7 +76,7 @@ public sealed interface SettingType {
             return Deviation.when(
                     LenientValues.bool(value).isEmpty(),
                     Deviation.TRUTH,
-                    "members treat it as false");
+                    "members treat it as " + standard);
         }
     }
 

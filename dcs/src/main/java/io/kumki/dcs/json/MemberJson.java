@@ -1,5 +1,6 @@
 package io.kumki.dcs.json;
 
+import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.Member.Addresses;
 import io.kumki.dcs.cluster.Member.Status;
@@ -79,6 +80,7 @@ public final class MemberJson {
                 .archiverStuck()
                 .ifPresent(segment -> fields.put("archiver_stuck", segment));
         member.unfit().ifPresent(why -> fields.put("unfit", why));
+        member.addresses().apiToken().ifPresent(token -> fields.put("api_token", token.value()));
         return fields;
     }
 
@@ -130,7 +132,10 @@ public final class MemberJson {
 
     private static Addresses addresses(JsonFields fields) {
         return new Addresses(
-                fields.text("conn_url"), fields.text("api_url"), fields.text("proxy_url"));
+                fields.text("conn_url"),
+                fields.text("api_url"),
+                fields.text("proxy_url"),
+                fields.text("api_token").flatMap(ApiToken::parse));
     }
 
     private static Status status(JsonFields fields) {

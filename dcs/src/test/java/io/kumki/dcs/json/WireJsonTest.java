@@ -3,6 +3,7 @@ package io.kumki.dcs.json;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
@@ -36,6 +37,26 @@ class WireJsonTest {
 
     private static final MemberName A = new MemberName("pg-a");
     private static final MemberName B = new MemberName("pg-b");
+
+    @Test
+    void a_token_is_stored_but_never_printed() {
+        String token = "0123456789abcdef0123456789abcdef";
+        Member member =
+                Member.nameOnly(A)
+                        .withAddresses(
+                                new Addresses(
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        Optional.empty(),
+                                        ApiToken.parse(token)));
+        String text = MemberJson.write(member);
+
+        assertThat(text).contains("\"api_token\":\"" + token + "\"");
+        assertThat(MemberJson.read(A, text, 0).value()).isEqualTo(member);
+        assertThat(member.toString()).doesNotContain(token);
+        assertThat(MemberJson.read(A, text.replace(token, "a b"), 0).value().addresses())
+                .isEqualTo(Addresses.NONE);
+    }
 
     @Test
     void volumes_are_written_roughly_and_come_back() {

@@ -2,6 +2,7 @@ package io.kumki.restapi.documents;
 
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.ConfigMask;
 import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
@@ -104,7 +105,7 @@ public final class ClusterDocument {
                 member.addresses().apiUrl(),
                 member.addresses().connUrl(),
                 status.restartPending(),
-                status.pendingRestart(),
+                ConfigMask.changes(status.pendingRestart()),
                 status.scheduledRestart(),
                 member.wal().timeline(),
                 member.tags(),

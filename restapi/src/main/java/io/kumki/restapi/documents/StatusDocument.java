@@ -1,6 +1,7 @@
 package io.kumki.restapi.documents;
 
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
+import io.kumki.dcs.cluster.ConfigMask;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.Volumes;
@@ -136,7 +137,8 @@ public final class StatusDocument {
         if (!node.server().pendingRestart().isEmpty()) {
             document.put("pending_restart", true);
             document.put(
-                    "pending_restart_reason", MemberJson.reasons(node.server().pendingRestart()));
+                    "pending_restart_reason",
+                    MemberJson.reasons(ConfigMask.changes(node.server().pendingRestart())));
         }
         if (!node.server().parameterProblems().isEmpty()) {
             document.put("parameter_problems", node.server().parameterProblems());

@@ -26,18 +26,20 @@ public record Endpoint(
      * @param accept the {@code Accept} header, or empty
      * @param lastEventId the {@code Last-Event-ID} header, or empty
      * @param client the user, if any, and the address, such as {@code admin from 10.0.0.7}
+     * @param mayChange checks whether the client would pass as the sender of a change
      */
     public record Call(
             Query query,
             Map<String, @Nullable Object> body,
             String accept,
             String lastEventId,
-            String client) {}
+            String client,
+            Supplier<Future<Boolean>> mayChange) {}
 
     public enum Protection {
         OPEN,
         PROTECTED,
-        /** Protected, but membership grants no access, because etcd may be down. */
+        /** Protected, but {@code allowlist_include_members} has no effect, as in Patroni. */
         FAILSAFE
     }
 

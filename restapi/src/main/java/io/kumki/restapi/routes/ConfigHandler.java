@@ -4,6 +4,7 @@ import io.kumki.dcs.WriteOutcome;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterSettings.StandbyCluster;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.ConfigMask;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.SettingsCheck;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
 /**
  * {@code /config}: reads, patches and replaces the dynamic configuration. Like Patroni, it accepts
  * most mistakes. Values that members won't apply as written are reported in the log and in {@code
- * Warning} headers.
+ * Warning} headers. A client that may not change it reads it through {@link ConfigMask}.
  */
 final class ConfigHandler {
 
@@ -53,10 +54,36 @@ final class ConfigHandler {
     }
 
     Future<Answer> get(Endpoint.Call call) {
+        return call.mayChange()
+                .get()
+                .compose(trusted ->
+                        current()
+                                .map(config ->
+                                        trusted
+                                                ? Answer.json(200, config)
+                                                : Answer.json(200, ConfigMask.masked(config))));
+    }
+
+    private Future<Map<String, Object>> current() {
         Optional<ClusterView> cached = Probes.of(view).cluster();
         return cached.map(Future::succeededFuture)
                 .orElseGet(control::readCluster)
-                .map(cluster -> Answer.json(200, stored(cluster, 502).values()));
+                .map(cluster -> stored(cluster, 502).values());
+    }
+
+    /** The request's body, with the stored values in the places of {@code ***}. */
+    private static Map<String, @Nullable Object> unmasked(Endpoint.Call call, ClusterView cluster) {
+        Map<String, Object> stored =
+                cluster.config()
+                        .filter(config -> config.tooLarge().isEmpty())
+                        .map(DynamicConfig::values)
+                        .orElse(Map.of());
+        try {
+            return ConfigMask.restored(call.body(), stored);
+        } catch (IllegalArgumentException e) {
+            throw Refusal.text(
+                    400, LogText.of(String.valueOf(e.getMessage())) + "; nothing was changed");
+        }
     }
 
     private static final String NO_CONFIG = "the config key is missing or holds no JSON object";
@@ -90,7 +117,7 @@ final class ConfigHandler {
                 .compose(cluster -> {
                     DynamicConfig config = stored(cluster, 503);
                     Map<String, @Nullable Object> merged =
-                            ConfigPatch.apply(config.values(), call.body());
+                            ConfigPatch.apply(config.values(), unmasked(call, cluster));
                     return ConfigPatch.same(config.values(), merged)
                             ? Future.succeededFuture(merged)
                             : checked(cluster, merged)
@@ -123,9 +150,9 @@ final class ConfigHandler {
     }
 
     Future<Answer> put(Endpoint.Call call) {
-        Map<String, @Nullable Object> body = call.body();
         return control.readCluster()
                 .compose(cluster -> {
+                    Map<String, @Nullable Object> body = unmasked(call, cluster);
                     if (holds(cluster, body)) {
                         return Future.succeededFuture(body);
                     }

@@ -1,8 +1,11 @@
 package io.kumki.restapi.server;
 
+import io.kumki.dcs.cluster.ApiToken;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.RestConfig;
 import io.kumki.restapi.http.Answer;
+import io.kumki.restapi.http.Endpoint.Protection;
 import io.kumki.restapi.http.Refusal;
 import io.kumki.restapi.probes.Probes;
 import io.vertx.core.Future;
@@ -17,8 +20,8 @@ import java.security.MessageDigest;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -27,6 +30,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks unsafe requests in this order: origin, allowlist, client certificate, name and password.
+ * If none of the last three is configured, {@link MembersOnly} takes their place.
  *
  * @param networks the allowlist's entries, resolved
  */
@@ -38,67 +42,88 @@ public record RequestAccess(RestConfig config, Networks networks) {
     private static final Answer MEMBERS_ONLY =
             Answer.text(
                     403,
-                    "Access is denied, because rest_members_only is true. Send the request from a member, or set restapi.authentication");
-
-    /** Whether members count as allowed. */
-    enum Members {
-        AS_CONFIGURED,
-        /** For {@code POST /failsafe}: etcd may be down, so the list of members isn't reliable. */
-        NEVER
-    }
+                    "Access is denied, because rest_members_only is true. Use kumkictl, send the request from a member's machine, or set restapi.authentication");
 
     /** Checks everything but the password, and returns the refusal, if any. */
     Future<Optional<Answer>> check(
-            Vertx vertx, HttpServerRequest request, Members members, NodeView view) {
+            Vertx vertx, HttpServerRequest request, Protection protection, NodeView view) {
         Optional<Answer> foreign = Origins.check(request, config);
         if (foreign.isPresent()) {
             return Future.succeededFuture(foreign);
         }
-        boolean byCluster = config.isUnprotected() && view.snapshot().settings().restMembersOnly();
+        if (config.isUnprotected()) {
+            return admitsByDefault(vertx, request, protection, view)
+                    .map(admitted -> admitted ? Optional.empty() : Optional.of(MEMBERS_ONLY));
+        }
         boolean withMembers =
-                members == Members.AS_CONFIGURED
-                        && (byCluster || config.allowlist().includeMembers());
+                protection != Protection.FAILSAFE && config.allowlist().includeMembers();
         if (config.allowlist().entries().isEmpty() && !withMembers) {
             return Future.succeededFuture(certificateRefusal(request));
         }
-        InetAddress client =
-                InetAddress.ofLiteral(withoutZone(request.remoteAddress().hostAddress()));
-        if (networks.contains(client) || (byCluster && client.isLoopbackAddress())) {
+        InetAddress client = client(request);
+        if (networks.contains(client)) {
             return Future.succeededFuture(certificateRefusal(request));
         }
         if (!withMembers) {
             return Future.succeededFuture(Optional.of(DENIED));
         }
-        List<String> hosts = memberHosts(Probes.of(view));
-        return vertx.executeBlocking(anyResolvesTo(hosts, client))
+        List<Member> members = Probes.of(view).allMembers().toList();
+        return vertx.executeBlocking(() -> anyIsAt(members, client))
                 .map(known ->
                         Boolean.TRUE.equals(known)
                                 ? certificateRefusal(request)
-                                : Optional.of(byCluster ? MEMBERS_ONLY : DENIED));
+                                : Optional.of(DENIED));
     }
 
-    private static Callable<Boolean> anyResolvesTo(List<String> hosts, InetAddress client) {
-        return () -> {
-            for (String host : hosts) {
-                try {
-                    if (new Networks(Networks.hosts(host)).contains(client)) {
-                        return true;
-                    }
-                } catch (UnknownHostException e) {
-                    LOG.atDebug()
-                            .addKeyValue("host", host)
-                            .addKeyValue("error", e.getMessage())
-                            .log(
-                                    "a member is left out of the allowlist because its host name"
-                                            + " can't be resolved");
+    /** Whether a change by this request's sender would pass all checks. */
+    Future<Boolean> mayChange(Vertx vertx, HttpServerRequest request, NodeView view) {
+        if (config.authentication().flatMap(given -> passwordRefusal(given, request)).isPresent()) {
+            return Future.succeededFuture(false);
+        }
+        return check(vertx, request, Protection.PROTECTED, view).map(Optional::isEmpty);
+    }
+
+    private static Future<Boolean> admitsByDefault(
+            Vertx vertx, HttpServerRequest request, Protection protection, NodeView view) {
+        if (!view.snapshot().settings().restMembersOnly()) {
+            return Future.succeededFuture(true);
+        }
+        InetAddress client = client(request);
+        String token = Objects.requireNonNullElse(request.getHeader(ApiToken.HEADER), "");
+        MembersOnly rule =
+                new MembersOnly(view.knownMembers(), Probes.of(view).allMembers().toList());
+        if (rule.admitsAtOnce(client, token, protection)) {
+            return Future.succeededFuture(true);
+        }
+        return vertx.executeBlocking(() -> anyIsAt(rule.all(), client))
+                .map(known -> Boolean.TRUE.equals(known));
+    }
+
+    private static InetAddress client(HttpServerRequest request) {
+        return InetAddress.ofLiteral(withoutZone(request.remoteAddress().hostAddress()));
+    }
+
+    /** Whether the client has a member's REST address. Blocks while it resolves host names. */
+    static boolean anyIsAt(List<Member> members, InetAddress client) {
+        for (String host : memberHosts(members)) {
+            try {
+                if (new Networks(Networks.hosts(host)).contains(client)) {
+                    return true;
                 }
+            } catch (UnknownHostException e) {
+                LOG.atDebug()
+                        .addKeyValue("host", host)
+                        .addKeyValue("error", e.getMessage())
+                        .log(
+                                "a member is left out of the allowlist because its host name"
+                                        + " can't be resolved");
             }
-            return false;
-        };
+        }
+        return false;
     }
 
-    private static List<String> memberHosts(Probes probes) {
-        return probes.allMembers()
+    private static List<String> memberHosts(List<Member> members) {
+        return members.stream()
                 .flatMap(member -> member.addresses().apiUrl().stream())
                 .flatMap(url -> host(url).stream())
                 .distinct()

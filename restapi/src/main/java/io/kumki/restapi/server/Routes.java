@@ -124,7 +124,14 @@ final class Routes implements Handler<HttpServerRequest> {
             return nowNanos -> Future.succeededFuture(health.get(request.path(), nowNanos));
         }
         Endpoint endpoint = endpoints.get("GET " + request.path().substring(1));
-        Endpoint.Call call = new Endpoint.Call(Query.NONE, Map.of(), request.accept(), "", "");
+        Endpoint.Call call =
+                new Endpoint.Call(
+                        Query.NONE,
+                        Map.of(),
+                        request.accept(),
+                        "",
+                        "",
+                        () -> Future.succeededFuture(false));
         return _ -> endpoint.handler().apply(call);
     }
 
@@ -182,12 +189,7 @@ final class Routes implements Handler<HttpServerRequest> {
 
     private void checkClient(RoutingContext context, Endpoint endpoint) {
         context.request().pause(); // until the authentication handler, as a DNS lookup may follow
-        RequestAccess.Members members =
-                endpoint.protection() == Endpoint.Protection.FAILSAFE
-                        ? RequestAccess.Members.NEVER
-                        : RequestAccess.Members.AS_CONFIGURED;
-
-        access.check(context.vertx(), context.request(), members, view)
+        access.check(context.vertx(), context.request(), endpoint.protection(), view)
                 .onComplete(refusal -> refuseOrContinue(context, refusal), context::fail);
     }
 
@@ -203,7 +205,8 @@ final class Routes implements Handler<HttpServerRequest> {
                         JsonBodies.parse(context, endpoint.body()),
                         Objects.requireNonNullElse(request.getHeader(HttpHeaders.ACCEPT), ""),
                         Objects.requireNonNullElse(request.getHeader("Last-Event-ID"), ""),
-                        client(context));
+                        client(context),
+                        () -> access.mayChange(context.vertx(), request, view));
         audit.started(context, call.body());
         int limit = access.config().limits().inProgress();
         sendWhenDone(context, endpoint.protection(), limiter.call(endpoint, call, limit));

@@ -74,7 +74,7 @@ final class SecurityChecks {
             findings.add(
                     warning(
                             "every client that reaches its REST port can control the cluster",
-                            "Set restapi.authentication."));
+                            "Remove rest_members_only: false, or set restapi.authentication."));
         }
         if (rest.tls().isEmpty() && rest.authentication().isPresent()) {
             findings.add(note("the REST password crosses the network without TLS"));

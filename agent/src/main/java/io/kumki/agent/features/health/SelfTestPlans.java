@@ -182,7 +182,8 @@ public record SelfTestPlans(
                     || !(isLeader || (leads && !other.tags().nofailover()))) {
                 continue;
             }
-            List<?> inputs = List.of(postgres, other.addresses(), other.status().role());
+            List<?> inputs =
+                    List.of(postgres, other.addresses().withoutToken(), other.status().role());
             PeerTests.of(postgres, other)
                     .ifPresent(tests -> {
                         if (isLeader) {

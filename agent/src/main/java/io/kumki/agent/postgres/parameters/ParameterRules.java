@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.parameters;
 
+import io.kumki.dcs.cluster.ConfigMask;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -111,7 +112,7 @@ public final class ParameterRules {
             if (old == null) {
                 continue;
             }
-            String shown = "postgresql parameter " + name + " = " + old;
+            String shown = "postgresql parameter " + name + " = " + ConfigMask.parameter(name, old);
             switch (complaint) {
                 case Complaint.OutOfRange _ when isFileMode(name) ->
                         warnings.add(shown + correctMode(kept, name, old));
@@ -126,7 +127,10 @@ public final class ParameterRules {
                 }
                 case Complaint.Refused(_, String said) -> {
                     kept.remove(name);
-                    warnings.add(shown + " is left out: " + said);
+                    // the server quotes the value, and every client of the REST API reads this
+                    String quoted = "\"" + ConfigMask.parameter(name, old) + "\"";
+                    warnings.add(
+                            shown + " is left out: " + said.replace("\"" + old + "\"", quoted));
                 }
             }
         }

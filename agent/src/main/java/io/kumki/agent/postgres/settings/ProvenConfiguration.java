@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.settings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.common.files.ForeignText;
+import io.kumki.dcs.cluster.ConfigMask;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -185,7 +186,10 @@ public record ProvenConfiguration(
                                 change.getKey()
                                         + (change.getValue().newValue().isEmpty()
                                                 ? " (removed)"
-                                                : "=" + change.getValue().newValue()))
+                                                : "="
+                                                        + ConfigMask.parameter(
+                                                                change.getKey(),
+                                                                change.getValue().newValue())))
                         .collect(Collectors.joining(", "));
         return accessRules.isEmpty()
                 ? parameters

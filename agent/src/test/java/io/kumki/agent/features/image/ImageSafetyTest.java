@@ -242,24 +242,13 @@ class ImageSafetyTest {
         return EffectiveConfig.merge(node, dynamic);
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "'', true",
-        "KUMKI_EDITION=, true",
-        "KUMKI_EDITION=0.6, true",
-        "KUMKI_EDITION=0.5, false",
-        "KUMKI_RESTAPI_USERNAME=;KUMKI_RESTAPI_PASSWORD_FILE=, true",
-        "KUMKI_RESTAPI_USERNAME=u;KUMKI_RESTAPI_PASSWORD=p, false",
-        "KUMKI_RESTAPI_ALLOWLIST_INCLUDE_MEMBERS=false, false"
-    })
-    void onlyANewClusterWithoutRestSettingsIsLimitedToMembers(String variables, boolean limited)
-            throws Exception {
-        NodeConfig node = container.node(MEMBER + variables);
+    @Test
+    void aClusterWithoutRestSettingsIsLimitedToMembers() throws Exception {
+        NodeConfig node = container.node(MEMBER);
 
-        assertThat(ClusterSettings.of(node.bootstrap().dcs()).restMembersOnly()).isEqualTo(limited);
-        assertThat(node.rest().allowlist()).isEqualTo(RestConfig.Allowlist.NONE);
+        assertThat(node.rest().isUnprotected()).isTrue();
         assertThat(EffectiveConfig.merge(node, Map.of("ttl", 30)).settings().restMembersOnly())
-                .isFalse();
+                .isTrue();
     }
 
     @ParameterizedTest

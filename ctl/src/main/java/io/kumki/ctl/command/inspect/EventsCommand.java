@@ -97,7 +97,7 @@ public final class EventsCommand extends ClusterCommand {
                                         || target.members().contains(member.name().value()))
                         .forEach(member ->
                                 feeds.computeIfAbsent(
-                                                member.addresses(),
+                                                member.addresses().withoutToken(),
                                                 _ -> new EventFeed(session(), this::show))
                                         .connect(member));
                 session().sleep(INTERVAL);
