@@ -18,7 +18,8 @@ tags:
   - name: control
     description: >-
       Protected calls. The member checks the allowlist (403), the client certificate (403) and the password (401) in this order, if
-      they are configured.
+      they are configured. Otherwise it admits only members' machines, and clients whose header Kumki-Token has the api_token of a
+      member's key in etcd (403, Kumki only).
   - name: members
     description: Calls between members.
 paths:
@@ -740,7 +741,9 @@ paths:
       summary: The dynamic configuration
       responses:
         '200':
-          description: as last read from etcd
+          description: >-
+            as last read from etcd. A client that may not change it gets "***" for commands, access rules, custom parameters and
+            unknown keys (Kumki only)
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Config'}
@@ -785,7 +788,7 @@ paths:
             schema: {$ref: '#/components/schemas/Config'}
       responses:
         '200':
-          description: the body
+          description: the whole configuration after the change
           content:
             application/json:
               schema: {$ref: '#/components/schemas/Config'}
@@ -1816,7 +1819,7 @@ components:
         text/html:
           schema: {type: string}
     Forbidden:
-      description: not from this address, or not without a client certificate
+      description: not from this address, or not without a client certificate or a member's token
       content:
         text/html:
           schema: {type: string}
@@ -2242,7 +2245,7 @@ components:
           oneOf:
             - {$ref: '#/components/schemas/Cluster'}
             - {type: 'null'}
-    Config: {type: object, additionalProperties: true}
+    Config: {type: object, additionalProperties: true, description: 'in a request, "***" keeps the stored value (Kumki only)'}
     Switchover:
       type: object
       properties:

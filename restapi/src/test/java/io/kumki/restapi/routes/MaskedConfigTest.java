@@ -3,6 +3,7 @@ package io.kumki.restapi.routes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.json.ConfigPatch;
 import io.kumki.restapi.Nodes;
 import io.kumki.restapi.RestConfig;
 import io.kumki.restapi.server.Api;
@@ -66,7 +67,8 @@ class MaskedConfigTest {
         assertThat(api.call("PUT", "/config", edited, AUTHORIZATION, LOGIN).status())
                 .isEqualTo(200);
 
-        assertThat(api.node.asked).contains(Map.of("ttl", 40, "postgresql", POSTGRESQL));
+        Map<String, Object> whole = Map.of("ttl", 40, "postgresql", POSTGRESQL);
+        assertThat(api.node.asked).anyMatch(written -> ConfigPatch.same(written, whole));
     }
 
     @Test
