@@ -9,7 +9,6 @@ import io.kumki.agent.host.DataDirectoryLock;
 import io.kumki.agent.host.HealthcheckFile;
 import io.kumki.agent.host.LogOutput;
 import io.kumki.agent.host.ServiceManager;
-import io.kumki.agent.peers.PeerTls;
 import io.kumki.agent.start.JoinCheck;
 import io.kumki.agent.start.UnprovenPrimary;
 import io.kumki.agent.time.LagMeter;
@@ -231,7 +230,7 @@ public final class Agent {
                                 .addKeyValue("reason", warning)
                                 .log("the configuration needs attention"));
         requireSameMember(parts.node(), reading.config());
-        Fresh fresh = new Fresh(reading.config(), PeerTls.options(reading.config().ctl()));
+        Fresh fresh = new Fresh(reading.config(), parts.readPeerTls(reading.config()));
         LogOutput.configure(fresh.config().log());
         return fresh;
     }
@@ -245,7 +244,7 @@ public final class Agent {
 
     private void apply(Fresh fresh) {
         if (parts.store instanceof EtcdClusterStore etcd) {
-            etcd.reconfigure(fresh.config().etcd().toConfig());
+            etcd.reconfigure(parts.etcdConfig(fresh.config()));
         }
         parts.reconfigure(fresh.config(), fresh.peerTls());
         if (parts.hasForeignData()) {

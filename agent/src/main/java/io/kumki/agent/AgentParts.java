@@ -21,6 +21,7 @@ import io.kumki.agent.node.LoopParts;
 import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.peers.PeerTls;
 import io.kumki.agent.postgres.LocalPostgres;
+import io.kumki.agent.postgres.files.PinnedServers;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.start.ClusterClaim;
@@ -29,11 +30,13 @@ import io.kumki.agent.start.StartChecks;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
 import io.kumki.agent.watchdog.Watchdog;
+import io.kumki.common.tls.ServerPins;
 import io.kumki.config.environment.ImageFiles;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.etcd.EtcdClusterStore;
+import io.kumki.dcs.etcd.EtcdConfig;
 import io.kumki.dcs.etcd.FileClusterStore;
 import io.kumki.ha.Rules;
 import io.kumki.ha.model.Action;
@@ -102,7 +105,7 @@ final class AgentParts {
         }
         Optional<ImageDuties> image = prepareImage();
         this.store = node.standalone() ? openFile() : openEtcd();
-        this.peerTls = peerTls(node);
+        this.peerTls = firstPeerTls();
         this.peers =
                 new HttpPeers(
                         vertx,
@@ -159,7 +162,7 @@ final class AgentParts {
      */
     Future<Void> renewPeerTls() {
         NodeConfig asked = node;
-        return vertx.executeBlocking(() -> PeerTls.options(asked.ctl()))
+        return vertx.executeBlocking(() -> readPeerTls(asked))
                 .onSuccess(fresh -> {
                     if (asked.equals(node) && (peerTls.isTrustAll() || !fresh.isTrustAll())) {
                         peerTls = fresh;
@@ -191,7 +194,8 @@ final class AgentParts {
     }
 
     private OperatorStore openEtcd() {
-        EtcdClusterStore etcd = Stores.etcd(vertx, node, clock::nanos);
+        EtcdClusterStore etcd =
+                EtcdClusterStore.open(vertx, etcdConfig(node), Stores.path(node), clock::nanos);
         etcd.limitMembers(new MemberName(node.name()));
         etcd.refuseTooLargeConfig(configuration.previousDynamicConfig());
         return etcd;
@@ -286,11 +290,31 @@ final class AgentParts {
                                 .log("the new configuration could not be applied"));
     }
 
-    private static ClientSSLOptions peerTls(NodeConfig node) throws RefusedConfigException {
+    EtcdConfig etcdConfig(NodeConfig config) {
+        return config.etcd().toConfig().withPins(pins(PinnedServers.ETCD));
+    }
+
+    /** See {@link PeerTls#options}. It blocks, and any thread may call it. */
+    ClientSSLOptions readPeerTls(NodeConfig config) {
+        return PeerTls.options(config.ctl(), pins(PinnedServers.MEMBERS));
+    }
+
+    private ServerPins pins(PinnedServers servers) {
+        return servers.of(configuration.postgres().files().dataDir());
+    }
+
+    /** A CA file that only {@code kumkictl} can read must not keep the server down. */
+    private ClientSSLOptions firstPeerTls() throws RefusedConfigException {
         try {
-            return PeerTls.options(node.ctl());
+            return readPeerTls(node);
         } catch (IllegalArgumentException e) {
-            throw new RefusedConfigException(String.valueOf(e.getMessage()));
+            if (node.ctl().certfile().isPresent()) {
+                throw new RefusedConfigException(String.valueOf(e.getMessage()));
+            }
+            LOG.atWarn()
+                    .addKeyValue("error", e.getMessage())
+                    .log("the members' CA can't be used, so their certificates are pinned instead");
+            return PeerTls.withoutFiles(pins(PinnedServers.MEMBERS));
         }
     }
 

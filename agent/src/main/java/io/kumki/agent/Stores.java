@@ -12,6 +12,7 @@ final class Stores {
 
     private Stores() {}
 
+    /** For a trial, which writes no file and so pins no certificate. */
     static EtcdClusterStore etcd(Vertx vertx, NodeConfig node, LongSupplier nanoClock) {
         return EtcdClusterStore.open(vertx, node.etcd().toConfig(), path(node), nanoClock);
     }

@@ -75,7 +75,9 @@ public record EtcdSettings(
                 new EtcdConfig.Tls(
                         text(section.get("cacert")).map(Path::of),
                         text(section.get("cert")).map(Path::of),
-                        text(section.get("key")).map(Path::of)),
+                        text(section.get("key")).map(Path::of),
+                        LenientValues.bool(section.get("verify")).orElse(true),
+                        Optional.empty()),
                 srvDomain(section),
                 text(section.get("srv_suffix")));
     }

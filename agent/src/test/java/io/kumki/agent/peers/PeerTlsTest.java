@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kumki.agent.config.CtlSettings;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
+import io.kumki.common.tls.ServerPins;
 import io.kumki.common.tls.TestKeys;
 import io.kumki.dcs.TimeLimit;
+import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.PeerAnswer;
@@ -22,7 +24,10 @@ import io.vertx.core.net.ClientSSLOptions;
 import io.vertx.core.net.NetServer;
 import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.net.PemTrustOptions;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -98,25 +103,25 @@ class PeerTlsTest {
 
     @Test
     void withoutACertificateAMemberThatRequiresOneCantBeAsked() {
-        assertThat(ask(PeerTls.options(ctl(null, null, null))))
+        assertThat(ask(options(ctl(null, null, null))))
                 .isInstanceOf(PeerAnswer.Unreachable.class);
     }
 
     @Test
     void theCertificateOfCtlOpensAMemberThatRequiresOne() {
-        assertThat(ask(PeerTls.options(ctl("member.key", null, "ca.crt"))))
+        assertThat(ask(options(ctl("member.key", null, "ca.crt"))))
                 .isNotInstanceOf(PeerAnswer.Unreachable.class);
-        assertThat(ask(PeerTls.options(ctl("member.locked", "hush", "ca.crt"))))
+        assertThat(ask(options(ctl("member.locked", "hush", "ca.crt"))))
                 .isNotInstanceOf(PeerAnswer.Unreachable.class);
     }
 
     @Test
     void aNewConfigurationCountsAtTheNextCall() {
         AtomicReference<ClientSSLOptions> tls =
-                new AtomicReference<>(PeerTls.options(ctl(null, null, null)));
+                new AtomicReference<>(options(ctl(null, null, null)));
         HttpPeers peers = new HttpPeers(vertx, clock, Optional::empty, tls::get);
         assertThat(ask(peers)).isInstanceOf(PeerAnswer.Unreachable.class);
-        tls.set(PeerTls.options(ctl("member.key", null, "ca.crt")));
+        tls.set(options(ctl("member.key", null, "ca.crt")));
         assertThat(ask(peers)).isNotInstanceOf(PeerAnswer.Unreachable.class);
     }
 
@@ -131,32 +136,95 @@ class PeerTlsTest {
                         Optional.of(Path.of(keys.file("member.crt"))),
                         Optional.of(Path.of(keys.file("member.key"))),
                         Optional.empty());
-        assertThat(ask(PeerTls.options(wrong)))
+        assertThat(ask(options(wrong)))
                 .isInstanceOfSatisfying(
                         PeerAnswer.Unreachable.class,
                         answer ->
                                 assertThat(answer.why()).contains("isn't from a CA in ctl.cacert"));
-        assertThat(ask(PeerTls.options(ctl("member.key", null, null))))
+        assertThat(ask(options(ctl("member.key", null, null))))
                 .as("without cacert and cafile the system's authorities count")
                 .isInstanceOf(PeerAnswer.Unreachable.class);
     }
 
     @Test
+    void aServerIsVerifiedWithoutAClientCertificateToo() {
+        HttpServer server = serve();
+        String url = "https://127.0.0.1:" + server.actualPort() + "/patroni";
+        CtlSettings insecure =
+                new CtlSettings(
+                        Optional.empty(),
+                        true,
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty(),
+                        Optional.empty());
+
+        assertThat(answers(url, options(ctl(null, null, null)))).isFalse();
+        assertThat(answers(url, options(ctl(null, null, "member.crt")))).isFalse();
+        assertThat(answers(url, options(ctl(null, null, "ca.crt")))).isTrue();
+        assertThat(answers(url, options(insecure))).isTrue();
+    }
+
+    @Test
+    void aMemberWithDataPinsTheFirstCertificateAtAnAddress() throws IOException {
+        ServerPins pins = new ServerPins(directory.resolve("first-pins"), directory);
+        HttpServer server = serve();
+        String url = "https://127.0.0.1:" + server.actualPort() + "/patroni";
+        assertThat(answers(url, PeerTls.withoutFiles(pins))).isTrue();
+        assertThat(pins.inUse()).isTrue();
+        assertThat(answers(url, PeerTls.withoutFiles(pins))).isTrue();
+
+        Files.copy(
+                path("member.crt"),
+                pins.directory().resolve("127.0.0.1_" + server.actualPort() + ".crt"),
+                StandardCopyOption.REPLACE_EXISTING);
+
+        assertThat(answers(url, PeerTls.withoutFiles(pins))).isFalse();
+    }
+
+    /** A member that asks for no certificate. */
+    private HttpServer serve() {
+        return await(
+                vertx.createHttpServer(
+                                new HttpServerOptions()
+                                        .setSsl(true)
+                                        .setKeyCertOptions(
+                                                new PemKeyCertOptions()
+                                                        .addCertPath(keys.file("server.crt"))
+                                                        .addKeyPath(keys.file("server.key"))))
+                        .requestHandler(request -> request.response().end("{}"))
+                        .listen(0, "127.0.0.1"));
+    }
+
+    private boolean answers(String url, ClientSSLOptions tls) {
+        HttpPeers peers = new HttpPeers(vertx, clock, Optional::empty, () -> tls);
+        return await(
+                peers.read(Member.reachedBy(new MemberName("n2"), url), "/patroni", LIMIT)
+                        .map(reply -> reply.status() == 200)
+                        .otherwise(false));
+    }
+
+    /** Of a member without data, which pins nothing. */
+    private ClientSSLOptions options(CtlSettings ctl) {
+        return PeerTls.options(ctl, new ServerPins(path("pins"), path("no-data")));
+    }
+
+    @Test
     void aFileThatCantBeUsedIsRefusedWithItsKey() {
-        assertThatThrownBy(() -> PeerTls.options(ctl("nowhere.key", null, null)))
+        assertThatThrownBy(() -> options(ctl("nowhere.key", null, null)))
                 .hasMessageContaining("ctl.keyfile = ")
                 .hasMessageContaining("nowhere.key");
-        assertThatThrownBy(() -> PeerTls.options(ctl("member.locked", null, null)))
+        assertThatThrownBy(() -> options(ctl("member.locked", null, null)))
                 .hasMessageContaining("ctl.keyfile = ")
                 .hasMessageContaining("ctl.keyfile_password");
-        assertThatThrownBy(() -> PeerTls.options(ctl("member.key", null, "nowhere.crt")))
+        assertThatThrownBy(() -> options(ctl("member.key", null, "nowhere.crt")))
                 .hasMessageContaining("ctl.cacert = ");
     }
 
     @Test
     void aNameIsTakenByWhoeverAnswersAndByWhoeverRefusesOurCertificate() {
-        ClientSSLOptions without = PeerTls.options(ctl(null, null, null));
-        ClientSSLOptions with = PeerTls.options(ctl("member.key", null, "ca.crt"));
+        ClientSSLOptions without = options(ctl(null, null, null));
+        ClientSSLOptions with = options(ctl("member.key", null, "ca.crt"));
         assertThat(nameCheck(url(), with))
                 .hasValueSatisfying(how -> assertThat(how).isEqualTo("answers"));
         assertThat(nameCheck(url(), without)).isPresent();
@@ -180,7 +248,7 @@ class PeerTlsTest {
         assertThat(
                         nameCheck(
                                 "https://127.0.0.1:" + proxy.actualPort() + "/patroni",
-                                PeerTls.options(ctl(null, null, null))))
+                                options(ctl(null, null, null))))
                 .isEmpty();
     }
 
@@ -242,6 +310,38 @@ class PeerTlsTest {
                         "GET /patroni?fresh=true " + agent + " Basic eA==",
                         "POST /failsafe " + agent + " Basic eA==",
                         "GET /liveness " + agent + " null");
+    }
+
+    @Test
+    void aCallShowsTheReceiversTokenOrElseItsOwn() {
+        List<String> shown = Collections.synchronizedList(new ArrayList<>());
+        HttpServer server =
+                await(
+                        vertx.createHttpServer()
+                                .requestHandler(request -> {
+                                    shown.add(String.valueOf(request.getHeader(ApiToken.HEADER)));
+                                    request.response().end("{}");
+                                })
+                                .listen(0, "127.0.0.1"));
+        String url = "http://127.0.0.1:" + server.actualPort() + "/patroni";
+        String own = "a".repeat(32);
+        String theirs = "b".repeat(32);
+        HttpPeers peers =
+                new HttpPeers(
+                        vertx, clock, Optional::empty, ClientSSLOptions::new, ApiToken.parse(own));
+        Member member =
+                Member.nameOnly(new MemberName("n2"))
+                        .withAddresses(
+                                new Member.Addresses(
+                                        Optional.empty(),
+                                        Optional.of(url),
+                                        Optional.empty(),
+                                        ApiToken.parse(theirs)));
+
+        await(peers.read(member, "/facts", LIMIT));
+        await(peers.upgradeFiles(url, 0, LIMIT));
+
+        assertThat(shown).containsExactly(theirs, own);
     }
 
     private Optional<String> nameCheck(String url, ClientSSLOptions tls) {

@@ -20,14 +20,15 @@ public enum CtlKey implements Key {
                     .masked()),
     INSECURE(
             key("ctl.insecure", Form.BOOLEAN)
-                    .means("`kumkictl` doesn't verify the members' certificates")
+                    .means(
+                            "don't verify the members' certificates. With `ctl.certfile`, only their host names go unchecked")
                     .byDefault(false)
                     .inDryRun()
                     .variable("CTL_INSECURE", Conversion.BOOLEAN)),
     CACERT(
             key("ctl.cacert", Form.PATH)
                     .means("the CA of the members' certificates")
-                    .derivedDefault("`restapi.cafile`")
+                    .derivedDefault("`restapi.cafile`, else the system's")
                     .variable("CTL_CACERT")),
     CERTFILE(
             key("ctl.certfile", Form.PATH)

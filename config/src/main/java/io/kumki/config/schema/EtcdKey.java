@@ -44,9 +44,14 @@ public enum EtcdKey implements Key {
                     .masked()),
     CACERT(
             key("etcd3.cacert", Form.PATH)
-                    .means(
-                            "the CA of etcd's certificates. Without it, etcd's certificate isn't verified")
+                    .means("the CA of etcd's certificates")
+                    .derivedDefault("[the system's](../tasks/tls.md#without-a-ca)")
                     .variable("ETCD3_CACERT")),
+    VERIFY(
+            key("etcd3.verify", Form.BOOLEAN)
+                    .means("whether to verify etcd's certificate")
+                    .byDefault(true)
+                    .variable("ETCD3_VERIFY", Conversion.BOOLEAN)),
     CERT(key("etcd3.cert", Form.PATH).means("the client certificate").variable("ETCD3_CERT")),
     KEY(key("etcd3.key", Form.PATH).means("its key").variable("ETCD3_KEY")),
     DISCOVERY_SRV(key("etcd3.discovery_srv", Form.ANY).olderNameOf("etcd3.srv")),

@@ -1,5 +1,6 @@
 package io.kumki.dcs.etcd;
 
+import io.kumki.common.tls.ServerPins;
 import io.kumki.dcs.cluster.UrlPlace;
 import java.net.URI;
 import java.nio.file.Path;
@@ -40,6 +41,11 @@ public record EtcdConfig(
         }
     }
 
+    public EtcdConfig withPins(ServerPins pins) {
+        Tls pinning = new Tls(tls.caCert(), tls.cert(), tls.key(), tls.verify(), Optional.of(pins));
+        return new EtcdConfig(endpoints, credentials, pinning, discoverMembers, srv);
+    }
+
     static boolean isEndpoint(URI uri) {
         boolean scheme = "http".equals(uri.getScheme()) || "https".equals(uri.getScheme());
         return scheme
@@ -70,14 +76,25 @@ public record EtcdConfig(
     /**
      * Files in PEM form.
      *
-     * @param caCert the authorities that may sign the server's certificate. Without it the server
-     *     isn't verified, as in Patroni, and a warning is logged
+     * @param caCert the authorities that may sign the server's certificate; else the system's
      * @param cert our certificate, if etcd asks for one
      * @param key its key (PKCS#8, PKCS#1 or SEC 1); without it the key is looked for in {@code
      *     cert}
+     * @param verify false accepts every server, even with {@code caCert}
+     * @param pins count beside the system's authorities
      */
-    public record Tls(Optional<Path> caCert, Optional<Path> cert, Optional<Path> key) {
+    public record Tls(
+            Optional<Path> caCert,
+            Optional<Path> cert,
+            Optional<Path> key,
+            boolean verify,
+            Optional<ServerPins> pins) {
         public static final Tls NONE =
                 new Tls(Optional.empty(), Optional.empty(), Optional.empty());
+
+        /** Verifies the server, without pins. */
+        public Tls(Optional<Path> caCert, Optional<Path> cert, Optional<Path> key) {
+            this(caCert, cert, key, true, Optional.empty());
+        }
     }
 }

@@ -89,14 +89,12 @@ final class TlsFiles {
     private SslContext sslContext() {
         SslContextBuilder builder =
                 GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK);
-        if (tls.caCert().isPresent()) {
-            builder.trustManager(file("cacert", tls.caCert()).orElseThrow().certificates());
-        } else {
-            LOG.atWarn()
-                    .log(
-                            "etcd's certificate is not verified: set etcd3.cacert to the file of"
-                                    + " the authority that signed it");
+        if (!tls.verify()) {
             builder.trustManager(InsecureTrustManagerFactory.INSTANCE);
+        } else if (tls.caCert().isPresent()) {
+            builder.trustManager(file("cacert", tls.caCert()).orElseThrow().certificates());
+        } else if (tls.pins().isPresent()) {
+            builder.trustManager(tls.pins().get().trustManager());
         }
         if (tls.cert().isPresent()) {
             PemFile cert = file("cert", tls.cert()).orElseThrow();

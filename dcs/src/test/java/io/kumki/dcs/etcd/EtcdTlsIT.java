@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.common.tls.PemFile;
 import io.kumki.common.tls.ServedChain;
+import io.kumki.common.tls.ServerPins;
 import io.kumki.dcs.StoreUnavailableException;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.ClusterSettings;
@@ -128,13 +129,36 @@ class EtcdTlsIT {
     }
 
     @Test
-    void without_an_authority_the_server_is_not_verified() {
-        Tls tls =
-                new Tls(
-                        Optional.empty(),
-                        Optional.of(directory.resolve("client.crt")),
-                        Optional.of(directory.resolve("client.key")));
-        assertThat(read(tls).initialize()).isEmpty();
+    void without_an_authority_an_unknown_server_is_refused() {
+        ServerPins ofNewMember =
+                new ServerPins(directory.resolve("no-pins"), directory.resolve("no-data"));
+        assertThatThrownBy(() -> read(withoutAuthority(true, Optional.empty()), StoreTests.SHORT))
+                .isInstanceOf(StoreUnavailableException.class);
+        assertThatThrownBy(
+                        () ->
+                                read(
+                                        withoutAuthority(true, Optional.of(ofNewMember)),
+                                        StoreTests.SHORT))
+                .isInstanceOf(StoreUnavailableException.class);
+        assertThat(read(withoutAuthority(false, Optional.empty())).initialize()).isEmpty();
+    }
+
+    @Test
+    void a_member_with_data_pins_an_unknown_server() throws IOException {
+        ServerPins pins = new ServerPins(directory.resolve("pins"), directory);
+
+        assertThat(read(withoutAuthority(true, Optional.of(pins))).initialize()).isEmpty();
+
+        assertThat(pins.inUse()).isTrue();
+    }
+
+    private static Tls withoutAuthority(boolean verify, Optional<ServerPins> pins) {
+        return new Tls(
+                Optional.empty(),
+                Optional.of(directory.resolve("client.crt")),
+                Optional.of(directory.resolve("client.key")),
+                verify,
+                pins);
     }
 
     @Test

@@ -3,14 +3,18 @@ package io.kumki.agent.features.health;
 import io.kumki.agent.config.CtlSettings;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.postgres.files.PinnedServers;
 import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.PemFile;
+import io.kumki.common.tls.ServerPins;
 import io.kumki.config.EtcdSettings;
 import io.kumki.config.HostPort;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.health.Finding;
 import io.kumki.health.Finding.Check;
 import io.kumki.restapi.RestConfig;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -65,6 +69,14 @@ final class SecurityChecks {
             findings.addAll(etcd(node.etcd()));
         }
         sharedAuthority(node.etcd(), postgres).ifPresent(findings::add);
+        Path data = postgres.files().dataDir();
+        if (node.etcd().caFile().isEmpty() && node.etcd().tls().verify()) {
+            pinned(PinnedServers.ETCD.of(data), "etcd", "etcd3.cacert").ifPresent(findings::add);
+        }
+        if (node.ctl().cacert().isEmpty() && !node.ctl().insecure()) {
+            pinned(PinnedServers.MEMBERS.of(data), "other members", "ctl.cacert")
+                    .ifPresent(findings::add);
+        }
         return findings;
     }
 
@@ -78,10 +90,8 @@ final class SecurityChecks {
         }
         if (rest.tls().isEmpty() && rest.authentication().isPresent()) {
             findings.add(note("the REST password crosses the network without TLS"));
-        } else if (rest.tls().isPresent() && ctl.certfile().isEmpty()) {
-            findings.add(
-                    note(
-                            "it doesn't verify the other members' certificates, because ctl.certfile isn't set"));
+        } else if (rest.tls().isPresent() && ctl.insecure() && ctl.certfile().isEmpty()) {
+            findings.add(note("it doesn't verify the other members, because ctl.insecure is true"));
         }
         return findings;
     }
@@ -93,9 +103,31 @@ final class SecurityChecks {
                             "it uses etcd without a login, so every client that reaches etcd can control the cluster",
                             "Make etcd require client certificates. " + SEE_TLS));
         }
-        return etcd.https()
+        if (!etcd.https()) {
+            return List.of(note("etcd's password crosses the network without TLS"));
+        }
+        return etcd.tls().verify()
                 ? List.of()
-                : List.of(note("etcd's password crosses the network without TLS"));
+                : List.of(note("it doesn't verify etcd, because etcd3.verify is false"));
+    }
+
+    /** A pin may refuse the server's next certificate, and without etcd the primary stops. */
+    private static Optional<Finding> pinned(ServerPins pins, String servers, String setting) {
+        try {
+            return pins.inUse()
+                    ? Optional.of(
+                            warning(
+                                    "it has pinned the certificates of "
+                                            + servers
+                                            + ", so it may refuse renewed ones",
+                                    "Set " + setting + ", and reload. " + SEE_TLS))
+                    : Optional.empty();
+        } catch (IOException e) {
+            return Optional.of(
+                    Check.security
+                            .unknown("its pinned certificates weren't checked: " + e, SEE_TLS)
+                            .openly("a security check couldn't run"));
+        }
     }
 
     /** Without a login, etcd admits every certificate of its CA. */

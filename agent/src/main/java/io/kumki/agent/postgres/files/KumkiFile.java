@@ -172,6 +172,11 @@ public enum KumkiFile {
             Place.BESIDE,
             "The result of this member's last verification of a backup.",
             "yes"),
+    PINS(
+            ".kumki-pins",
+            Place.BESIDE,
+            "The pinned certificates of etcd and of other members, if no CA is configured for them.",
+            "yes. The next certificates are then pinned unchecked"),
     POOLER_LOG(".kumki-pooler", Place.BESIDE, "The pooler's logs, unless `log.dir` is set.", "yes"),
     FAILED(
             ".failed*",
