@@ -194,19 +194,6 @@ public final class HttpPeers implements Peers {
                                                 + "; check that its restapi.authentication and restapi.allowlist admit this node"));
     }
 
-    /**
-     * Whether the member runs a pooler, with an agent too old to report {@code named_statements}.
-     */
-    public Future<Boolean> runsOlderPooler(Member member, Duration limit) {
-        return get(member, "", limit)
-                .map(body ->
-                        Json.object(body).orElseThrow().get("pooler") instanceof Map<?, ?> pooler
-                                && !pooler.containsKey("named_statements")
-                                && pooler.get("primary") instanceof Map<?, ?> port
-                                && ("running".equals(port.get("state"))
-                                        || "held".equals(port.get("state"))));
-    }
-
     /** {@code POST /pooler}. Empty for Patroni and older agents, which lack the route. */
     public Future<Optional<Map<String, @Nullable Object>>> callPooler(
             Member member, String action, Duration limit) {

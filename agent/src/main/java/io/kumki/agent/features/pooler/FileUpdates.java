@@ -26,7 +26,6 @@ final class FileUpdates {
     private final Serving serving;
     private final Holds holds;
     private final Consumer<SharedFiles.Revision> done;
-    private final OlderAgents olderAgents;
     private boolean running;
     private @Nullable Runnable next;
 
@@ -41,7 +40,6 @@ final class FileUpdates {
         this.serving = serving;
         this.holds = holds;
         this.done = done;
-        this.olderAgents = new OlderAgents(parts);
     }
 
     void request(Situation s, SharedFiles.Usage usage) {
@@ -99,7 +97,6 @@ final class FileUpdates {
                         .filter(_ -> settled)
                         .map(answer -> answer.info().postmasterStartTime()),
                 settled && serving.now() && s.server().primary() && !s.paused() && allowed,
-                s.cluster().reserve().equals(Optional.of(s.me())),
-                olderAgents.check(s));
+                s.cluster().reserve().equals(Optional.of(s.me())));
     }
 }

@@ -8,10 +8,7 @@ import java.util.Optional;
 
 /** The function that gives PgBouncer a role's password hash, in its two places. Calls block. */
 public enum LoginFunction {
-    /**
-     * The function is in the agent's database. The poolers of {@link OlderAgents} may call it in
-     * any database.
-     */
+    /** In the agent's database. */
     IN_OWN_SCHEMA("kumki_pooler", "login"),
 
     /** In every database, for PgBouncer 1.18. Both pg_dump and pg_upgrade omit that schema. */

@@ -60,11 +60,7 @@ final class LoginRole {
      *
      * @return what is wrong in single databases
      */
-    List<String> install(
-            Connection connection,
-            PostgresConfig config,
-            PgBouncerProgram program,
-            OlderAgents.Found older)
+    List<String> install(Connection connection, PostgresConfig config, PgBouncerProgram program)
             throws SQLException {
         ensureRole(connection);
         // a member with an older PgBouncer has led before, and may still need the function
@@ -92,10 +88,9 @@ final class LoginRole {
                 if (everywhere) {
                     LoginFunction.UNDUMPED.ensure(inside, database);
                 }
-                if (older == OlderAgents.Found.SOME
-                        || database.equals(config.listen().database())) {
+                if (database.equals(config.listen().database())) {
                     LoginFunction.IN_OWN_SCHEMA.ensure(inside, database);
-                } else if (older == OlderAgents.Found.NONE && database.equals("template1")) {
+                } else if (database.equals("template1")) {
                     LoginFunction.dropOwnSchema(inside);
                 }
                 LoginFunction.grantCatalogs(inside);

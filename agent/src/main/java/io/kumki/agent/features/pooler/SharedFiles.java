@@ -91,8 +91,7 @@ final class SharedFiles {
             PostgresConfig postgres,
             Optional<String> serverStart,
             boolean writable,
-            boolean reserve,
-            OlderAgents.Found olderAgents) {}
+            boolean reserve) {}
 
     /**
      * @param number changes whenever a file does
@@ -224,7 +223,7 @@ final class SharedFiles {
             problems.list(
                     "some databases lack the pooler's login function",
                     in.writable()
-                            ? login.install(connection, in.postgres(), installed, in.olderAgents())
+                            ? login.install(connection, in.postgres(), installed)
                             : List.of());
         }
     }

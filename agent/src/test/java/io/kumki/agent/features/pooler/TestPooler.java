@@ -69,12 +69,7 @@ final class TestPooler implements AutoCloseable {
         SharedFiles.Revision revision =
                 files.update(
                         new SharedFiles.Inputs(
-                                settings,
-                                config,
-                                Optional.of("started"),
-                                true,
-                                false,
-                                OlderAgents.Found.NONE),
+                                settings, config, Optional.of("started"), true, false),
                         new SharedFiles.Usage(Optional.empty(), Set.of()));
         assertThat(problems.all()).isEmpty();
         Target target =
