@@ -81,7 +81,7 @@ public class PoolerBench {
             }
             Files.writeString(
                     node.config(),
-                    "\npgbouncer: {enabled: true, listen: '127.0.0.1:%d', program: '%s', parameters: {%s}}\n"
+                    "\npgbouncer: {enabled: true, pool_mode: transaction, listen: '127.0.0.1:%d', program: '%s', parameters: {%s}}\n"
                             .formatted(ports.get(reset.name()), program, reset.settings()),
                     StandardOpenOption.APPEND);
             Processes.kill("-HUP", node.agent().get().pid());

@@ -31,6 +31,7 @@ import io.kumki.agent.features.kubernetes.EndpointSlices;
 import io.kumki.agent.features.kubernetes.EtcdZones;
 import io.kumki.agent.features.passwords.PasswordRotator;
 import io.kumki.agent.features.passwords.PasswordWatch;
+import io.kumki.agent.features.pooler.PoolMode;
 import io.kumki.agent.features.pooler.Pooler;
 import io.kumki.agent.features.roles.BalancerDrain;
 import io.kumki.agent.features.roles.ClientHold;
@@ -114,6 +115,9 @@ final class AgentFeatures {
                         new Pooler.Parts(
                                 core::node,
                                 postgres,
+                                new PoolMode(
+                                        core.configuration::ownDynamicConfig,
+                                        core.store::putConfig),
                                 core.peers,
                                 clock,
                                 StartChecks.runtimeBase(),

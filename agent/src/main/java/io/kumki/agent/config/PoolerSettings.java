@@ -3,6 +3,7 @@ package io.kumki.agent.config;
 import io.kumki.config.HostPort;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -14,7 +15,7 @@ import java.util.TreeMap;
  * @param standbyListen leads to the local server
  * @param sidecar the host name of the container that runs the pooler of {@code listen}
  * @param holdTimeout zero if clients are never held
- * @param parameters for PgBouncer's own file, including the mode and the sizes
+ * @param parameters for PgBouncer's own file, with the mode and the sizes if they are set
  */
 public record PoolerSettings(
         String program,
@@ -26,8 +27,43 @@ public record PoolerSettings(
         Optional<String> authPassword,
         SortedMap<String, String> parameters) {
 
+    public static final String MODE = "pool_mode";
+    public static final String SESSION = "session";
+    public static final String TRANSACTION = "transaction";
+    public static final String MAX_CLIENTS = "max_client_conn";
+    public static final String POOL_SIZE = "default_pool_size";
+
+    private static final Map<String, String> SHARING_DEFAULTS =
+            Map.of(MAX_CLIENTS, "1000", POOL_SIZE, "20");
+
+    /** A client that finds no free session gets an error. The sizes come from the server. */
+    private static final Map<String, String> SESSION_DEFAULTS = Map.of("query_wait_timeout", "10");
+
     public PoolerSettings {
         parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));
+    }
+
+    /** Empty if the member's own configuration names none. */
+    public Optional<String> mode() {
+        return Optional.ofNullable(parameters.get(MODE));
+    }
+
+    /** With that mode's defaults. Sessions are never held, because an idle one blocks the pause. */
+    public PoolerSettings inMode(String mode) {
+        boolean sessions = mode.equals(SESSION);
+        SortedMap<String, String> all =
+                new TreeMap<>(sessions ? SESSION_DEFAULTS : SHARING_DEFAULTS);
+        all.putAll(parameters);
+        all.put(MODE, mode);
+        return new PoolerSettings(
+                program,
+                listen,
+                standbyListen,
+                sidecar,
+                drainTimeout,
+                sessions ? Duration.ZERO : holdTimeout,
+                authPassword,
+                all);
     }
 
     /** Where the agent reaches the port to the primary. */
@@ -41,7 +77,7 @@ public record PoolerSettings(
 
     /** Whether a client's next transaction may run in another session of the server. */
     public boolean sharesSessions() {
-        return !"session".equals(parameters.get("pool_mode"));
+        return !SESSION.equals(parameters.get(MODE));
     }
 
     /** Whether the server's session is reset after each transaction. */

@@ -144,7 +144,7 @@ final class ChaosNode {
                 + logVolume.map(volume -> "log: {dir: " + volume.path + "}\n").orElse("")
                 + options.table()
                         .map(table ->
-                                "pgbouncer: {enabled: true, listen: '0.0.0.0:6432', program: "
+                                "pgbouncer: {enabled: true, pool_mode: transaction, listen: '0.0.0.0:6432', program: "
                                         + table.pgbouncer()
                                         + "}\n")
                         .orElse("");

@@ -33,12 +33,12 @@ public final class TestPoolers {
         this.cluster = cluster;
     }
 
-    /** Adds the section to the node's file, or replaces it. A running agent needs a reload. */
+    /** Gives the node a pooler in transaction mode. A running agent needs a reload. */
     void enable(TestNode node, String... settings) throws IOException {
         int port = ports.computeIfAbsent(node, _ -> FreePort.next());
         node.set(
                 "pgbouncer",
-                "{enabled: true, listen: '127.0.0.1:%s', default_pool_size: 6, %s}"
+                "{enabled: true, listen: '127.0.0.1:%s', pool_mode: transaction, default_pool_size: 6, %s}"
                         .formatted(port, String.join(", ", settings)));
     }
 

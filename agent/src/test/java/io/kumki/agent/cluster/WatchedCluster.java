@@ -72,7 +72,9 @@ final class WatchedCluster {
                         .set("backup", "{enabled: true, stanza: it, config: " + config + "}")
                         .set(
                                 "pgbouncer",
-                                "{enabled: true, listen: '127.0.0.1:" + FreePort.next() + "'}"));
+                                "{enabled: true, pool_mode: transaction, listen: '127.0.0.1:"
+                                        + FreePort.next()
+                                        + "'}"));
     }
 
     void archiveSomething() throws SQLException {

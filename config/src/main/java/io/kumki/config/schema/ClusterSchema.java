@@ -81,6 +81,9 @@ final class ClusterSchema {
             case SettingType.TimeSpan span ->
                     Form.seconds(span.shortest() == SettingType.TimeSpan.Shortest.ZERO ? 0 : 1)
                             .runsWithAnyNumber();
+            case SettingType.PoolModeName _ ->
+                    asMembersRead(
+                            type, "one of " + String.join(", ", SettingType.PoolModeName.NAMES));
             case SettingType.Synchronous _ -> SpecialForms.SYNCHRONOUS_MODE;
             case SettingType.SiteChoice _ ->
                     asMembersRead(type, "one of " + String.join(", ", CrossSite.words()));
@@ -105,6 +108,7 @@ final class ClusterSchema {
                     "a mapping";
             case SettingType.ListOfMappings _ -> "a list";
             case SettingType.TimeSpan _,
+                    SettingType.PoolModeName _,
                     SettingType.Synchronous _,
                     SettingType.SiteChoice _,
                     SettingType.EditionName _,

@@ -22,17 +22,17 @@ public enum PoolerKey implements Key {
     POOL_MODE(
             key("pgbouncer.pool_mode", Form.choice(true, "transaction", "session", "statement"))
                     .means(
-                            "when a server connection is shared. Clients aren't held in `session` mode")
-                    .byDefault("transaction")),
+                            "how long a client keeps its server connection. Only applications that [fit](../tasks/pooler.md#transaction-mode) can use another mode than `session`")
+                    .derivedDefault("the cluster's `pool_mode`, else `session`")),
     MAX_CLIENT_CONN(
             key("pgbouncer.max_client_conn", Form.yamlInteger(1, 1_000_000))
                     .means("the most clients of one address")
-                    .byDefault(1000)),
+                    .derivedDefault("in `session` mode from `max_connections`, else 1000")),
     DEFAULT_POOL_SIZE(
             key("pgbouncer.default_pool_size", Form.yamlInteger(1, 100_000))
                     .means(
                             "the most server connections for one role and database, from each member")
-                    .byDefault(20)),
+                    .derivedDefault("in `session` mode from `max_connections`, else 20")),
     DRAIN_TIMEOUT(
             key("pgbouncer.drain_timeout", Form.yamlInteger(1, 60))
                     .means("seconds that a planned stop waits for open transactions")
@@ -40,7 +40,7 @@ public enum PoolerKey implements Key {
     HOLD_TIMEOUT(
             key("pgbouncer.hold_timeout", Form.yamlInteger(0, 240))
                     .means(
-                            "seconds after which held clients continue in any case; 0 turns the hold off")
+                            "seconds after which held clients continue in any case; 0 turns the hold off. `session` mode has no hold")
                     .byDefault(15)),
     AUTH_PASSWORD(
             key("pgbouncer.auth_password", Form.TEXT)

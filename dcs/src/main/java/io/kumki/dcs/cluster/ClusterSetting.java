@@ -112,6 +112,9 @@ public enum ClusterSetting {
     MANAGE_SYNCHRONIZED_STANDBY_SLOTS(
             new Flag(),
             "in a synchronous mode, the consumers of [failover slots](../options/slots.md#postgresqls-own-slot-synchronisation) wait for the synchronous standbys"),
+    POOL_MODE(
+            new SettingType.PoolModeName(),
+            "the [mode](../tasks/pooler.md#transaction-mode) of each pooler that has no `pgbouncer.pool_mode`"),
     ETCD_SITES(
             new SettingType.SiteNames(),
             "the sites of the etcd servers that share no host with a member, by etcd's name or host"),

@@ -251,6 +251,22 @@ public sealed interface SettingType {
         }
     }
 
+    /** One of PgBouncer's modes. */
+    record PoolModeName() implements SettingType {
+        public static final List<String> NAMES = List.of("session", "transaction", "statement");
+
+        /** Empty if the value is absent, or isn't a mode. */
+        public static Optional<String> read(@Nullable Object value) {
+            return NAMES.stream().filter(String.valueOf(value)::equalsIgnoreCase).findFirst();
+        }
+
+        @Override
+        public Optional<Deviation> deviation(Object value) {
+            return Deviation.when(
+                    read(value).isEmpty(), "one of " + String.join(", ", NAMES), IGNORED);
+        }
+    }
+
     /** A mapping whose content has a reader of its own. */
     record Mapping(String consequenceOfAnotherType) implements SettingType {
         @Override

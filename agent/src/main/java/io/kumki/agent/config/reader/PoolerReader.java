@@ -25,6 +25,9 @@ final class PoolerReader {
             Pattern.compile(
                     "(auth|unix_socket)_.*|listen_(addr|port)|(admin|stats)_users|(pid|log|conf)file|user|so_reuseport");
 
+    private static final List<String> OWN_KEYS =
+            List.of(PoolerSettings.MODE, PoolerSettings.MAX_CLIENTS, PoolerSettings.POOL_SIZE);
+
     private PoolerReader() {}
 
     /** Empty unless {@code pgbouncer.enabled} is true. */
@@ -33,9 +36,11 @@ final class PoolerReader {
         if (!PoolerKey.ENABLED.flag(section)) {
             return Optional.empty();
         }
-        String mode = PoolerKey.POOL_MODE.textOrDefault(section).toLowerCase(Locale.ROOT);
-        // one idle session would block the pause
-        int hold = mode.equals("session") ? 0 : PoolerKey.HOLD_TIMEOUT.integerOrDefault(section);
+        Optional<String> mode =
+                PoolerKey.POOL_MODE.text(section).map(name -> name.toLowerCase(Locale.ROOT));
+        int holdTimeout = PoolerKey.HOLD_TIMEOUT.integerOrDefault(section);
+        boolean sessions = mode.orElse(PoolerSettings.SESSION).equals(PoolerSettings.SESSION);
+        int hold = sessions ? 0 : holdTimeout;
         int drain = PoolerKey.DRAIN_TIMEOUT.integerOrDefault(section);
         if (hold > 0 && hold <= drain) {
             warnings.add(
@@ -43,15 +48,16 @@ final class PoolerReader {
                             .formatted(hold, drain));
         }
         SortedMap<String, String> parameters = new TreeMap<>();
-        parameters.put("pool_mode", mode);
         for (Key size : List.of(PoolerKey.MAX_CLIENT_CONN, PoolerKey.DEFAULT_POOL_SIZE)) {
-            parameters.put(size.setting().name(), String.valueOf(size.integerOrDefault(section)));
+            size.integer(section)
+                    .ifPresent(value ->
+                            parameters.put(size.setting().name(), String.valueOf(value)));
         }
         PoolerKey.PARAMETERS
                 .textMap(section)
                 .forEach((name, value) -> {
                     Optional<String> refusal =
-                            parameters.containsKey(name)
+                            OWN_KEYS.contains(name)
                                     ? Optional.of("set pgbouncer." + name + " instead")
                                     : refusal(name, value, hold);
                     refusal.ifPresentOrElse(
@@ -60,7 +66,7 @@ final class PoolerReader {
                                             "pgbouncer.parameters." + name + " is ignored: " + why),
                             () -> parameters.put(name, value));
                 });
-        return Optional.of(
+        PoolerSettings settings =
                 new PoolerSettings(
                         PoolerKey.PROGRAM
                                 .text(section)
@@ -72,9 +78,10 @@ final class PoolerReader {
                         PoolerKey.STANDBY_LISTEN.text(section).flatMap(HostPort::parse),
                         PoolerKey.SIDECAR.text(section),
                         Duration.ofSeconds(drain),
-                        Duration.ofSeconds(hold),
+                        Duration.ofSeconds(holdTimeout),
                         PoolerKey.AUTH_PASSWORD.text(section),
-                        parameters));
+                        parameters);
+        return Optional.of(mode.map(settings::inMode).orElse(settings));
     }
 
     private static Optional<String> refusal(String name, String value, int holdSeconds) {

@@ -129,10 +129,15 @@ enum Variable {
     PGBOUNCER_ENABLED(
             Family.MODES,
             "`true`: a [pooler](../tasks/pooler.md) on port 6432 that leads to the primary"),
-    PGBOUNCER_POOL_MODE(Family.MODES, "`transaction` (default), `session` or `statement`"),
-    PGBOUNCER_MAX_CLIENT_CONN(Family.MODES, "the most clients of the pooler; default 1000"),
+    PGBOUNCER_POOL_MODE(
+            Family.MODES,
+            "`session` (default), [`transaction`](../tasks/pooler.md#transaction-mode) or `statement`"),
+    PGBOUNCER_MAX_CLIENT_CONN(
+            Family.MODES,
+            "the most clients of the pooler; default from `max_connections`, or 1000 in transaction mode"),
     PGBOUNCER_DEFAULT_POOL_SIZE(
-            Family.MODES, "its server connections for one role and database; default 20"),
+            Family.MODES,
+            "its server connections for one role and database; default from `max_connections`, or 20 in transaction mode"),
     PGBOUNCER_SIDECAR(Family.MODES, "the host name of its [sidecar](pooler.md#in-a-sidecar)"),
     CITUS_ENABLE(Family.MODES, "`true`: use Citus. The image must be built with `CITUS_PACKAGE`"),
     CITUS_ROLE(

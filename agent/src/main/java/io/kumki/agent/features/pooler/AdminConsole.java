@@ -49,6 +49,8 @@ final class AdminConsole implements AutoCloseable {
                     names("database user state close_needed link application_name"),
                     "SHOW CLIENTS",
                     names("database user addr ptr application_name id"),
+                    "SHOW CONFIG",
+                    names("key value"),
                     "SHOW DATABASES",
                     names("name host port paused"));
 
@@ -145,6 +147,14 @@ final class AdminConsole implements AutoCloseable {
     /** Whether any pool is opening a server connection. */
     boolean hasLoginUnderWay() throws IOException {
         return run("SHOW POOLS").stream().anyMatch(pool -> sum(pool, "sv_login") > 0);
+    }
+
+    String get(String setting) throws IOException {
+        return run("SHOW CONFIG").stream()
+                .filter(row -> setting.equals(row.get("key")))
+                .map(row -> row.getOrDefault("value", ""))
+                .findFirst()
+                .orElseThrow(() -> new IOException("PgBouncer has no setting " + setting));
     }
 
     /** Lasts until the next reload. */

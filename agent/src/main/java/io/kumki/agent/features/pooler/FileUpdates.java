@@ -22,7 +22,7 @@ final class FileUpdates {
     private static final Logger LOG = LoggerFactory.getLogger(FileUpdates.class);
 
     private final Pooler.Parts parts;
-    private final SharedFiles files;
+    private final ModeSearch files;
     private final Serving serving;
     private final Holds holds;
     private final Consumer<SharedFiles.Revision> done;
@@ -31,7 +31,7 @@ final class FileUpdates {
 
     FileUpdates(
             Pooler.Parts parts,
-            SharedFiles files,
+            ModeSearch files,
             Serving serving,
             Holds holds,
             Consumer<SharedFiles.Revision> done) {

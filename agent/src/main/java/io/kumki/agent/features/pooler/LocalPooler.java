@@ -66,7 +66,13 @@ final class LocalPooler {
                         Optional.of(parts.node().get())
                                 .filter(NodeConfig::standalone)
                                 .map(_ -> UUID.randomUUID().toString()));
-        this.updates = new FileUpdates(parts, files, serving, holds, this::filesUpdated);
+        this.updates =
+                new FileUpdates(
+                        parts,
+                        new ModeSearch(parts, directory, files, problems),
+                        serving,
+                        holds,
+                        this::filesUpdated);
         this.primaryPort =
                 new PoolerDriver(
                         directory.resolve("primary"),
@@ -236,9 +242,7 @@ final class LocalPooler {
                 problems.about(SharedFiles.HBA_PROBLEM),
                 files.installed()
                         .map(program ->
-                                parts.node()
-                                        .get()
-                                        .pooler()
+                                parts.settings()
                                         .filter(PoolerSettings::sharesSessions)
                                         .filter(settings ->
                                                 !SessionReset.keepsStatements(program, settings))
@@ -265,7 +269,7 @@ final class LocalPooler {
         if (serving.now()) {
             follow(local());
         }
-        Optional<PoolerSettings> settings = parts.node().get().pooler().filter(_ -> !closed);
+        Optional<PoolerSettings> settings = parts.settings().filter(_ -> !closed);
         boolean held = holds.has(Holds.FOR_PRIMARY);
         Optional<MemberName> newLeader =
                 leader.filter(_ -> !leader.equals(primary.map(Target::member)));
@@ -306,8 +310,7 @@ final class LocalPooler {
     }
 
     private Optional<PoolerSettings> begin(String... names) {
-        Optional<PoolerSettings> settings =
-                parts.node().get().pooler().filter(PoolerSettings::holds);
+        Optional<PoolerSettings> settings = parts.settings().filter(PoolerSettings::holds);
         settings.ifPresent(now -> {
             for (String name : names) {
                 if (!name.equals(Holds.FOR_LOCAL_SERVER) || now.standbyListen().isPresent()) {

@@ -48,8 +48,20 @@ final class LoginRole {
         return "\"%s\" \"%s\"\n".formatted(NAME, password);
     }
 
+    /** Logs in as PgBouncer does. */
+    Connection connect(Target primary, PostgresConfig config, Duration limit) throws SQLException {
+        return PgConnections.open(
+                PgConnections.Target.of(
+                        primary.address().host(),
+                        primary.address().port(),
+                        config.listen().database(),
+                        credentials(config),
+                        "pooler"),
+                limit);
+    }
+
     /** With the same check of the server's certificate as PgBouncer. */
-    PostgresConfig.Credentials credentials(PostgresConfig config) {
+    private PostgresConfig.Credentials credentials(PostgresConfig config) {
         SortedMap<String, String> options = new TreeMap<>(config.replication().options());
         options.keySet().retainAll(Set.of("sslmode", "sslrootcert"));
         return new PostgresConfig.Credentials(Optional.of(NAME), Optional.of(password), options);
@@ -127,11 +139,12 @@ final class LoginRole {
                 %s ROLE kumki_pooler LOGIN NOSUPERUSER PASSWORD %s;
                 ALTER ROLE kumki_pooler SET search_path = pg_catalog, pg_temp;
                 ALTER ROLE kumki_pooler SET default_transaction_read_only = on;
-                ALTER ROLE kumki_pooler SET default_transaction_isolation = 'read committed'
+                ALTER ROLE kumki_pooler SET default_transaction_isolation = 'read committed'%s
                 """
                         .formatted(
                                 stored.isEmpty() ? "CREATE" : "ALTER",
-                                Sql.literal(verifier.get())));
+                                Sql.literal(verifier.get()),
+                                stored.isEmpty() ? "; " + EarlierClients.MARK : ""));
     }
 
     private static byte[] digest(String text) {

@@ -11,6 +11,7 @@ import io.kumki.agent.peers.HttpPeers;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.dcs.ClusterStore;
+import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.leader.Stalls;
@@ -63,10 +64,17 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     public record Parts(
             Supplier<NodeConfig> node,
             Supplier<PostgresConfig> postgres,
+            PoolMode mode,
             HttpPeers peers,
             LoopClock clock,
             Path runtimeBase,
-            Optional<Path> timerProgram) {}
+            Optional<Path> timerProgram) {
+
+        /** In the mode that is in force. Empty without a pooler. */
+        Optional<PoolerSettings> settings() {
+            return node.get().pooler().map(mode::applyTo);
+        }
+    }
 
     private record Snapshot(PoolerStatus status, long takenNanos) {}
 
@@ -89,21 +97,21 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
         this.misfits = new MisfitWatch(parts.runtimeBase(), clock::nanos);
     }
 
-    /** See {@link MisfitWatch#logWrapper}. On any thread. */
+    /** See {@link MisfitWatch#logWrapper}. On any thread. A mode that isn't named may change. */
     public List<String> logWrapper() {
         return parts.timerProgram()
-                .filter(_ -> sharesSessions())
+                .filter(_ -> sharesSessions(parts.node().get().pooler()))
                 .map(program ->
                         misfits.logWrapper(program, parts.postgres().get().files().dataDir()))
                 .orElse(List.of());
     }
 
-    private boolean sharesSessions() {
-        return parts.node().get().pooler().filter(PoolerSettings::sharesSessions).isPresent();
+    private static boolean sharesSessions(Optional<PoolerSettings> settings) {
+        return settings.filter(PoolerSettings::sharesSessions).isPresent();
     }
 
     private void watchApplications() {
-        if (sharesSessions()) {
+        if (sharesSessions(parts.settings())) {
             local.filter(LocalPooler::isUsed).ifPresent(_ -> misfits.poolerIsUsed());
             misfits.checkSoon(parts.postgres().get().files().dataDir());
         }
@@ -128,6 +136,8 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
         if (!enabled && !wasEnabled && firstTurn.future().isComplete()) {
             return;
         }
+        Optional<DynamicConfig> stored = s.cluster().config().filter(_ -> !s.etcdSilent());
+        parts.node().get().pooler().ifPresent(own -> parts.mode().observe(own, stored));
         if (local.isEmpty()) {
             open(s);
         }
@@ -145,8 +155,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
 
     /** The server is failing, so nothing waits for the drain. */
     private void holdAll() {
-        Optional<PoolerSettings> settings =
-                parts.node().get().pooler().filter(PoolerSettings::holds);
+        Optional<PoolerSettings> settings = parts.settings().filter(PoolerSettings::holds);
         if (settings.isPresent() && local.isPresent()) {
             LOG.info("the primary has failed, so the poolers hold their clients");
             local.get()
@@ -188,8 +197,7 @@ public final class Pooler implements Companion, RoleListener, ClientHold, Pooler
     @Override
     public Future<Void> beforePlannedStop(Duration limit) {
         serving.stops();
-        Optional<PoolerSettings> settings =
-                parts.node().get().pooler().filter(PoolerSettings::holds);
+        Optional<PoolerSettings> settings = parts.settings().filter(PoolerSettings::holds);
         if (settings.isEmpty() || local.isEmpty()) {
             return Future.succeededFuture();
         }

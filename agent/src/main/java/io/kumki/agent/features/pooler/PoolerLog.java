@@ -18,6 +18,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -81,6 +82,15 @@ final class PoolerLog {
                 .file()
                 .map(log -> log.dir())
                 .or(() -> Optional.of(beside).filter(_ -> node.image().isEmpty()));
+    }
+
+    /** The files that may have this port's lines, in memory and in {@code directory}. */
+    List<Path> files(Path directory) {
+        return List.of(
+                file,
+                file.resolveSibling(NAME + ".1"),
+                directory.resolve(keptName),
+                directory.resolve(keptName + ".1"));
     }
 
     /** Doesn't block. */

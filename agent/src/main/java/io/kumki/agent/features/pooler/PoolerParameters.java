@@ -1,5 +1,6 @@
 package io.kumki.agent.features.pooler;
 
+import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
@@ -24,6 +25,9 @@ final class PoolerParameters {
             List.of("ssl_cert_file", "ssl_key_file", "ssl_ca_file", "ssl_min_protocol_version");
     private static final Duration RETRY = Duration.ofSeconds(30);
 
+    /** Left free for the poolers' look-ups of passwords, and for a rewind. */
+    private static final int SPARE_CONNECTIONS = 5;
+
     private final Map<String, String> server = new HashMap<>();
     private Deadline nextRead = Deadline.in(Duration.ZERO);
 
@@ -43,7 +47,7 @@ final class PoolerParameters {
     void query(Connection connection) throws SQLException {
         Sql.textRows(
                         connection,
-                        "SELECT name, setting FROM pg_settings WHERE name IN ('hba_file', 'server_version_num') OR name LIKE 'ssl%'")
+                        "SELECT name, setting FROM pg_settings WHERE name IN ('hba_file', 'server_version_num', 'max_connections') OR name LIKE '%reserved_connections' OR name LIKE 'ssl%'")
                 .forEach(row -> server.put(row.get(0).orElseThrow(), row.get(1).orElse("")));
     }
 
@@ -65,6 +69,8 @@ final class PoolerParameters {
                     if (tls) {
                         OF_TLS.forEach(name -> server.put(name, read(postgres, name).orElse("")));
                     }
+                    read(postgres, "max_connections")
+                            .ifPresent(most -> server.put("max_connections", most));
                     read(postgres, "hba_file").ifPresent(file -> server.put("hba_file", file));
                 });
     }
@@ -73,6 +79,25 @@ final class PoolerParameters {
     private static Optional<String> read(PostgresConfig postgres, String name) {
         return Optional.ofNullable(postgres.parameters().get(name))
                 .or(() -> ServerSettings.value(new PgPrograms(postgres::files), postgres, name));
+    }
+
+    /**
+     * In session mode, each client needs a connection of the server. So a pool may take all that
+     * ordinary roles can have, and PgBouncer refuses further clients at their login.
+     */
+    void putSessionLimits(Map<String, String> values) {
+        long ordinary =
+                number("max_connections", 100)
+                        - number("superuser_reserved_connections", 3)
+                        - number("reserved_connections", 0);
+        long sessions = Math.max(1, ordinary - SPARE_CONNECTIONS);
+        values.put(PoolerSettings.POOL_SIZE, Long.toString(sessions));
+        // the agent's console counts as a client
+        values.put(PoolerSettings.MAX_CLIENTS, Long.toString(sessions + 1));
+    }
+
+    private long number(String name, long standard) {
+        return LenientValues.integer(server.get(name)).orElse(standard);
     }
 
     /** Clients get the server's certificate. The primary is verified as a standby verifies it. */

@@ -1,7 +1,6 @@
 package io.kumki.agent.features.pooler;
 
 import io.kumki.agent.config.PostgresConfig;
-import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.sql.Sql;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -38,14 +37,7 @@ record Privileges(Map<String, List<String>> members, boolean revoked) {
         if (groups.isEmpty() && pools.isEmpty()) {
             return NONE;
         }
-        PgConnections.Target server =
-                PgConnections.Target.of(
-                        primary.address().host(),
-                        primary.address().port(),
-                        postgres.listen().database(),
-                        login.credentials(postgres),
-                        "pooler");
-        try (Connection connection = PgConnections.open(server, LIMIT)) {
+        try (Connection connection = login.connect(primary, postgres, LIMIT)) {
             Map<String, List<String>> members = new HashMap<>();
             for (String group : groups) {
                 members.put(

@@ -1,11 +1,12 @@
 package io.kumki.agent.features.pooler;
 
+import static io.kumki.agent.config.PoolerSettings.POOL_SIZE;
+
 import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.time.Deadline;
 import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
 import java.time.Duration;
-import java.util.Objects;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -13,8 +14,6 @@ import java.util.function.BooleanSupplier;
  * disconnects each client that sends a query before the next login has succeeded. Calls block.
  */
 final class SafePause {
-
-    private static final String POOL_SIZE = "default_pool_size";
 
     /** This equals PgBouncer's {@code server_connect_timeout}. */
     private static final Duration LOGIN_LIMIT = Duration.ofSeconds(3);
@@ -34,7 +33,7 @@ final class SafePause {
             PoolerSettings settings,
             BooleanSupplier urgent)
             throws IOException, InterruptedException {
-        String size = Objects.requireNonNull(settings.parameters().get(POOL_SIZE));
+        String size = admin.get(POOL_SIZE);
         // a pool that grows begins each login as soon as the last one has ended
         admin.set(POOL_SIZE, "1");
         Deadline end =

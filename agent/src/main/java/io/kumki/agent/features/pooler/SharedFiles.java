@@ -91,7 +91,12 @@ final class SharedFiles {
             PostgresConfig postgres,
             Optional<String> serverStart,
             boolean writable,
-            boolean reserve) {}
+            boolean reserve) {
+
+        Inputs with(PoolerSettings other) {
+            return new Inputs(other, postgres, serverStart, writable, reserve);
+        }
+    }
 
     /**
      * @param number changes whenever a file does
@@ -139,6 +144,10 @@ final class SharedFiles {
 
     Revision update(Inputs in, Usage usage) {
         problems.attempt("settings", () -> writeAll(in, usage));
+        return revision();
+    }
+
+    Revision revision() {
         return new Revision(revision, written.containsKey(SETTINGS), renewals);
     }
 
@@ -149,6 +158,11 @@ final class SharedFiles {
 
     static Connection connect(PostgresConfig postgres) throws SQLException {
         return PgConnections.open(PgConnections.Target.local(postgres, "pooler"), QUERY_LIMIT);
+    }
+
+    /** As PgBouncer does, for a member whose own server can't be asked. */
+    Connection connectTo(Target primary, Inputs in) throws IOException, SQLException {
+        return new LoginRole(secret(in)).connect(primary, in.postgres(), QUERY_LIMIT);
     }
 
     private void writeAll(Inputs in, Usage usage) throws IOException {
@@ -321,6 +335,9 @@ final class SharedFiles {
             values.put(
                     "max_prepared_statements",
                     SessionReset.keepsStatements(installed, in.settings()) ? "200" : "0");
+        }
+        if (!in.settings().sharesSessions()) {
+            server.putSessionLimits(values);
         }
         server.putTls(values, in.postgres());
         values.putAll(in.settings().parameters());

@@ -173,6 +173,11 @@ public enum KumkiFile {
             "The result of this member's last verification of a backup.",
             "yes"),
     POOLER_LOG(".kumki-pooler", Place.BESIDE, "The pooler's logs, unless `log.dir` is set.", "yes"),
+    UNUSED_POOLER(
+            ".kumki-unused-pooler",
+            Place.BESIDE,
+            "The pooler had no clients under Kumki 0.7.0 or earlier, so it doesn't keep transaction mode.",
+            "only after you have set `pool_mode`"),
     FAILED(
             ".failed*",
             Place.BESIDE,

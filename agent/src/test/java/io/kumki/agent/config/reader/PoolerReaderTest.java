@@ -20,10 +20,23 @@ class PoolerReaderTest {
     }
 
     @Test
+    void transactionModeMustBeNamed() {
+        PoolerSettings unnamed = read("max_client_conn", 7);
+
+        assertThat(unnamed.mode()).isEmpty();
+        assertThat(unnamed.inMode("session").parameters())
+                .containsEntry("max_client_conn", "7")
+                .doesNotContainKey("default_pool_size");
+        assertThat(unnamed.inMode("transaction").holds()).isTrue();
+        assertThat(unnamed.inMode("transaction").parameters())
+                .containsEntry("max_client_conn", "7")
+                .containsEntry("default_pool_size", "20");
+    }
+
+    @Test
     void parametersCannotWeakenLoginsOrTheHold() {
         PoolerSettings settings =
-                read(
-                        "parameters",
+                inTransactionMode(
                         Map.of(
                                 "auth_type",
                                 "any",
@@ -44,10 +57,16 @@ class PoolerReaderTest {
         assertThat(warnings).hasSize(5).allMatch(warning -> warning.contains(" is ignored: "));
     }
 
+    private PoolerSettings inTransactionMode(Map<String, Object> parameters) {
+        return read(Map.of("enabled", true, "pool_mode", "transaction", "parameters", parameters));
+    }
+
     private PoolerSettings read(String key, Object value) {
-        return PoolerReader.of(
-                        Section.of(Map.of("pgbouncer", Map.of("enabled", true, key, value))),
-                        warnings)
+        return read(Map.of("enabled", true, key, value));
+    }
+
+    private PoolerSettings read(Map<String, Object> section) {
+        return PoolerReader.of(Section.of(Map.of("pgbouncer", section)), warnings)
                 .orElseThrow();
     }
 }

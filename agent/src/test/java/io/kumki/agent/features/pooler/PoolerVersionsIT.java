@@ -155,6 +155,68 @@ class PoolerVersionsIT {
         }
     }
 
+    @ParameterizedTest
+    @MethodSource("programs")
+    void sessionsKeepTheirRoleAndOneTooManyIsRefused(Path program, @TempDir Path directory)
+            throws Exception {
+        int sessions = Integer.parseInt(installed.query("SHOW max_connections")) - 8;
+        List<Connection> clients = new ArrayList<>();
+        try (TestPooler pooler =
+                new TestPooler(directory, program, Map.of("pool_mode", "session"))) {
+            pooler.leadTo(installed);
+            try (AdminConsole admin = pooler.console()) {
+                assertThat(admin.get("default_pool_size")).isEqualTo("" + sessions);
+                assertThat(admin.get("max_client_conn")).isEqualTo("" + (sessions + 1));
+                admin.set("max_client_conn", "3");
+                for (int i = 0; i < 2; i++) {
+                    clients.add(pooler.connect(""));
+                }
+                query(clients.getFirst(), "SET ROLE pg_monitor");
+
+                assertThat(query(clients.getFirst(), "SELECT current_user")).isEqualTo("pg_monitor");
+                assertThat(query(clients.getLast(), "SELECT current_user")).isEqualTo("app");
+                assertThatThrownBy(() -> pooler.connect("").close())
+                        .hasMessageContaining("no more connections allowed");
+            } finally {
+                for (Connection client : clients) {
+                    client.close();
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @MethodSource("programs")
+    void onlyAnEarlierPoolerThatHadClientsCounts(Path program, @TempDir Path directory)
+            throws Exception {
+        Optional<Path> logs = Optional.of(directory.resolve("logs"));
+        EarlierClients unused = new EarlierClients(directory, logs, directory.resolve("unused"));
+        EarlierClients used = new EarlierClients(directory, logs, directory.resolve("used"));
+        EarlierClients container = new EarlierClients(directory, Optional.empty(), directory);
+        try (TestPooler pooler = new TestPooler(directory, program, "transaction");
+                Connection server = SharedFiles.connect(installed.config)) {
+            pooler.leadTo(installed);
+            assertThat(container.found(server)).as("a new cluster").isFalse();
+
+            installed.sql(
+                    "SET default_transaction_read_only = off",
+                    "COMMENT ON ROLE kumki_pooler IS NULL");
+            assertThat(container.found(server)).as("without a log").isTrue();
+            assertThat(unused.found(server)).as("before the first client").isFalse();
+
+            pooler.connect("").close();
+            assertThat(used.found(server)).as("by PgBouncer's pools").isTrue();
+            assertThat(unused.found(server)).as("later clients don't count").isFalse();
+
+            pooler.connectTo("template1", "").close();
+            pooler.stop();
+            assertThat(used.found(server)).as("by PgBouncer's log").isTrue();
+
+            EarlierClients.forget(server);
+            assertThat(used.found(server)).as("after session mode was chosen").isFalse();
+        }
+    }
+
     @Test
     void theResetLeavesNothingForTheNextClient(@TempDir Path directory) throws Exception {
         try (TestPooler pooler = new TestPooler(directory, TestPooler.NEWEST, "transaction")) {

@@ -37,6 +37,10 @@ final class TestPooler implements AutoCloseable {
 
     /** Each pool has one server connection, so all clients share it. */
     TestPooler(Path directory, Path program, String mode) throws IOException {
+        this(directory, program, Map.of("pool_mode", mode, "default_pool_size", "1"));
+    }
+
+    TestPooler(Path directory, Path program, Map<String, String> parameters) throws IOException {
         require(program);
         home = Files.createDirectories(directory.resolve("primary"));
         settings =
@@ -48,7 +52,7 @@ final class TestPooler implements AutoCloseable {
                         Duration.ofSeconds(2),
                         Duration.ZERO,
                         Optional.empty(),
-                        new TreeMap<>(Map.of("pool_mode", mode, "default_pool_size", "1")));
+                        new TreeMap<>(parameters));
         files = new SharedFiles(directory, problems, Optional.empty());
         process = new DetachedPooler(home, Optional.empty(), () -> {});
     }
@@ -109,8 +113,12 @@ final class TestPooler implements AutoCloseable {
 
     /** As the role {@code app}, whose password is its name. */
     Connection connect(String options) throws SQLException {
+        return connectTo("postgres", options);
+    }
+
+    Connection connectTo(String database, String options) throws SQLException {
         return DriverManager.getConnection(
-                "jdbc:postgresql://%s/postgres?socketTimeout=60&%s".formatted(listen, options),
+                "jdbc:postgresql://%s/%s?socketTimeout=60&%s".formatted(listen, database, options),
                 "app",
                 "app");
     }
