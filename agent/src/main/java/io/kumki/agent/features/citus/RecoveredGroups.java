@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports each group that went back in time without the others, until an operator accepts that. The
- * coordinator's leader reads each group's {@link RecoveryNote}, on a thread of its own.
+ * coordinator's leader reads each group's {@link RecoveryNote}, on a thread of its own. It
+ * ends the {@link ClientBlock} when the coordinator's note is gone.
  */
 final class RecoveredGroups {
 
@@ -115,6 +116,9 @@ final class RecoveredGroups {
             if (note.isPresent()) {
                 notes.put(group, note.get());
             } else {
+                if (group == CitusNode.COORDINATOR) {
+                    ClientBlock.end(connection);
+                }
                 notes.remove(group);
                 withoutNote.put(group, primary);
             }
@@ -146,6 +150,9 @@ final class RecoveredGroups {
         for (int group : List.copyOf(notes.keySet()).reversed()) {
             try (Connection connection = connect(group, primaries)) {
                 RecoveryNote.remove(connection);
+                if (group == CitusNode.COORDINATOR) {
+                    ClientBlock.end(connection);
+                }
             }
             notes.remove(group);
         }
@@ -192,7 +199,9 @@ final class RecoveredGroups {
                         .map(point -> "the restore point " + point)
                         .or(note::lastCommit)
                         .orElse("its last backup")
-                + ". Other groups may have their parts of those transactions. Check your data, then run kumkictl citus accept "
+                + ". Other groups may have their parts of those transactions. "
+                + (group == CitusNode.COORDINATOR ? "Only superusers can connect meanwhile. " : "")
+                + "Check your data, then run kumkictl citus accept "
                 + group;
     }
 }

@@ -111,6 +111,41 @@ class RecoveredGroupsIT {
     }
 
     @Test
+    void aRecoveredCoordinatorAdmitsNoClientsUntilItsNoteIsRemoved() throws SQLException {
+        on(0, "ALTER DATABASE g0 CONNECTION LIMIT 50");
+        for (int recovery = 0; recovery < 2; recovery++) {
+            recover(0, Optional.empty());
+            ClientBlock.begin(database(0));
+        }
+        assertThat(problems(0, 1, 2)).singleElement().asString().contains("Only superusers");
+        assertThat(connectionLimit()).isEqualTo("0");
+
+        on(0, "UPDATE pg_dist_node_metadata SET metadata = metadata - 'kumki_recovery'");
+
+        assertThat(problems(0, 1, 2)).isEmpty();
+        assertThat(connectionLimit()).isEqualTo("50");
+    }
+
+    @Test
+    void clientsAreAdmittedOnceAllGroupsAreAtOnePoint() throws SQLException {
+        on(0, "ALTER DATABASE g0 CONNECTION LIMIT -1");
+        for (int group = 0; group < 3; group++) {
+            recover(group, Optional.of(POINT));
+        }
+        ClientBlock.begin(database(0));
+        assertThat(problems(0, 2)).isEmpty();
+        assertThat(connectionLimit()).as("while group 1 still recovers").isEqualTo("0");
+
+        assertThat(problems(0, 1, 2)).isEmpty();
+
+        assertThat(connectionLimit()).isEqualTo("-1");
+    }
+
+    private String connectionLimit() {
+        return server.query("SELECT datconnlimit FROM pg_database WHERE datname = 'g0'");
+    }
+
+    @Test
     void theVerdictAndTheRestoreAgreeAboutAPointFromBeforeANewGroup()
             throws SQLException, IOException {
         RestorePoints points = new RestorePoints(new CitusSettings(0, "g0"), server.config);

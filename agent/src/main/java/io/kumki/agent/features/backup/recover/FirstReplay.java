@@ -7,6 +7,7 @@ import io.kumki.agent.features.backup.ArchiveFeed;
 import io.kumki.agent.features.backup.restore.ReplayTarget;
 import io.kumki.agent.features.backup.restore.RestoredCatalog;
 import io.kumki.agent.features.citus.CitusNode;
+import io.kumki.agent.features.citus.ClientBlock;
 import io.kumki.agent.features.citus.RecoveryNote;
 import io.kumki.agent.features.citus.RestorePoints;
 import io.kumki.agent.features.citus.RestoredMetadata;
@@ -166,6 +167,11 @@ record FirstReplay(
             PgConnections.Target database = server.to(citus.get().database());
             RestoredMetadata.adapt(database, postgres.superuser(), from.isClone());
             RecoveryNote.write(database, from.restorePoint());
+            if (citus.get().group() == CitusNode.COORDINATOR) {
+                ClientBlock.begin(database);
+                LOG.info(
+                        "the Citus database admits only superusers until all groups are at the same restore point, or until kumkictl citus accept 0");
+            }
         }
         if (from.target().isPresent()) {
             catalog.visit(server);
