@@ -172,6 +172,8 @@ class UpgradeCheckIT {
                 .doesNotContain("failed", "can't log in");
         assertThat(leader.query("SELECT count(*) FROM people WHERE name LIKE 'Özd%'"))
                 .isEqualTo("1");
+        assertThat(leader.query("SELECT count(*) FROM pg_index WHERE NOT indisvalid"))
+                .isEqualTo("0");
         await(
                 "a backup of the new version",
                 () ->

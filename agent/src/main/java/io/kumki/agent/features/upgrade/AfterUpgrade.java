@@ -22,6 +22,11 @@ public final class AfterUpgrade {
         TextIndexes indexes = new TextIndexes(from, major);
         List<String> left = new ArrayList<>();
         List<Queries> databases = server.databases().stream().map(server::in).toList();
+        for (Queries database : databases) {
+            for (String rebuild : indexes.constraintRebuilds(database)) {
+                attempt(database, "SET lock_timeout = '1min'", rebuild, left);
+            }
+        }
         if (major < KEEPS_STATISTICS) {
             databases.forEach(database ->
                     attempt(database, "SET default_statistics_target = 1", "ANALYZE", left));
@@ -36,7 +41,7 @@ public final class AfterUpgrade {
                         "ALTER EXTENSION " + Sql.identifier(name) + " UPDATE",
                         left);
             }
-            for (String rebuild : indexes.rebuilds(database)) {
+            for (String rebuild : indexes.otherRebuilds(database)) {
                 attempt(database, "SET lock_timeout = '1min'", rebuild, left);
             }
             left.addAll(indexes.remainingWork(database));

@@ -45,6 +45,7 @@ final class UpgradeWork {
     private Optional<KeyPair> keys = Optional.empty();
     private Optional<CarriedSlots> slots = Optional.empty();
     private boolean restoresPoolerLogins;
+    private boolean invalidatesIndexes;
 
     /** The most that the configuration keeps for a stopped standby. */
     private long keptWalBytes;
@@ -85,6 +86,7 @@ final class UpgradeWork {
             throws IOException, SQLException, InterruptedException, GeneralSecurityException {
         old = Optional.of(OldCluster.read(order.server()));
         restoresPoolerLogins = PoolerLogins.needed(order.server());
+        invalidatesIndexes = textIndexes(order).possibleIn(order.server());
         keys = Optional.of(TransferKeys.pair());
         order.shelf.open();
         keptWalBytes =
@@ -128,6 +130,9 @@ final class UpgradeWork {
             slots.orElseThrow().verifyDrained(sandbox, shelf.live());
             warnings =
                     new ArrayList<>(PgUpgrade.run(sandbox, shelf.live(), shelf.next(), "--link"));
+            if (invalidatesIndexes) {
+                textIndexes(order).invalidate(sandbox, shelf.next());
+            }
             if (restoresPoolerLogins) {
                 warnings.addAll(PoolerLogins.restore(sandbox, shelf.next(), order.major()));
             }
@@ -154,6 +159,10 @@ final class UpgradeWork {
             pack(order, values);
         }
         return new JobResult(true, "", values);
+    }
+
+    private TextIndexes textIndexes(Order order) {
+        return new TextIndexes(old.orElseThrow().major(), order.major());
     }
 
     private static void pack(Order order, Map<String, String> values)

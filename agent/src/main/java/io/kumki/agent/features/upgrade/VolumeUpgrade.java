@@ -175,6 +175,7 @@ public final class VolumeUpgrade {
                         "pg_upgrade is linking the data, because there is no room for a copy. Afterwards only a backup leads back");
                 PgUpgrade.run(sandbox, live, next, "--link").forEach(VolumeUpgrade::warn);
             }
+            new TextIndexes(survey.old.major(), major).invalidate(sandbox, next);
             survey.slots.create(sandbox, next);
             sandbox.sync(next);
         }
