@@ -1,6 +1,6 @@
 # Adds PostgREST to ha.yml, on port 3000. It follows the primary through HAProxy. Set this in .env, and run "docker compose up -d":
 #   COMPOSE_FILE=ha.yml:postgrest.yml
-# Only the cluster's first start creates the roles "authenticator" and "anon". Then grant "anon" the tables that visitors may use.
+# Only the cluster's first start creates the roles "authenticator" and "anon". Then grant "anon" the tables and functions that visitors may use.
 x-node: &node
   environment:
     SETUP_POSTGREST_PASSWORD_FILE: /run/secrets/postgrest_password

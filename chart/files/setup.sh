@@ -69,5 +69,14 @@ while read -r name owner wanted && [ -n "$name" ]; do
     database "$name" "$owner"
     extensions "$name" "$wanted"
 done <<<"${SETUP_DATABASES:-}"
+# PUBLIC may call each new function, and so could PostgREST's visitors. This follows the extensions, so that all roles can use those.
+[ -z "${SETUP_POSTGREST_PASSWORD_FILE:-}" ] || sql -d "$PGDATABASE" <<'END'
+SELECT format('ALTER DEFAULT PRIVILEGES FOR ROLE %I REVOKE EXECUTE ON FUNCTIONS FROM PUBLIC', rolname),
+       format('ALTER DEFAULT PRIVILEGES FOR ROLE %I GRANT EXECUTE ON FUNCTIONS TO %s', rolname, datdba::regrole)
+FROM pg_roles r JOIN pg_database ON datname = current_database()
+WHERE rolname !~ '^pg_' AND rolname NOT IN ('anon', 'authenticator', 'kumki_pooler')
+  AND (has_database_privilege(r.oid, datname, 'CREATE')
+       OR EXISTS (SELECT FROM pg_namespace n WHERE nspname !~ '^pg_' AND has_schema_privilege(r.oid, n.oid, 'CREATE'))) \gexec
+END
 # An init script may create a group later, so the first start leaves this to the Job.
 while read -r name groups && [[ -n $name && -n ${SETUP_PASSWORDS:-} ]]; do memberships "$name" "$groups"; done <<<"${SETUP_MEMBERSHIPS:-}"

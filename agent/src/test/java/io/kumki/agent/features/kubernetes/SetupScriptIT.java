@@ -40,11 +40,27 @@ class SetupScriptIT {
                     "Shop-owner",
                     PASSWORD,
                     "CREATE TABLE hidden (tags hstore); CREATE TABLE shown (); GRANT SELECT ON shown TO anon");
+            run(
+                    server,
+                    "Shop-owner",
+                    PASSWORD,
+                    "CREATE FUNCTION secret() RETURNS int LANGUAGE sql AS 'SELECT 1'; SELECT secret()");
+            run(
+                    server,
+                    "postgres",
+                    TestServer.PASSWORD,
+                    "CREATE FUNCTION of_admin() RETURNS int LANGUAGE sql AS 'SELECT 1'");
 
+            run(server, "Shop-owner", PASSWORD, "SELECT of_admin()");
+            run(server, "authenticator", "first", "SET ROLE anon; SELECT hstore('a', 'b')");
             run(server, "authenticator", "first", "SET ROLE anon; TABLE shown");
             for (String denied :
                     new String[] {
-                        "TABLE shown", "SET ROLE anon; TABLE hidden", "SET ROLE \"Shop-owner\""
+                        "TABLE shown",
+                        "SET ROLE anon; TABLE hidden",
+                        "SET ROLE anon; SELECT secret()",
+                        "SET ROLE anon; SELECT of_admin()",
+                        "SET ROLE \"Shop-owner\""
                     }) {
                 assertThatThrownBy(() -> run(server, "authenticator", "first", denied))
                         .hasMessageContaining("permission denied");
