@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TextIndexesIT {
 
     private static final String INVALID =
-            "SELECT indexrelid::regclass::text FROM pg_index WHERE NOT indisvalid ORDER BY 1";
+            "SELECT relname FROM pg_index JOIN pg_class c ON c.oid = indexrelid WHERE NOT indisvalid ORDER BY 1";
 
     @Test
     void wrongIndexesAreInvalidUntilAnyAgentRebuildsThem(@TempDir Path directory)
@@ -26,6 +26,7 @@ class TextIndexesIT {
             Queries database = server.in("icu");
             database.execute(
                     """
+                    SET search_path = public;
                     CREATE EXTENSION pg_trgm;
                     CREATE TABLE people (id int PRIMARY KEY, name text, words tsvector);
                     CREATE INDEX trigrams ON people USING gin (name gin_trgm_ops);
@@ -37,7 +38,8 @@ class TextIndexesIT {
             new TextIndexes(17, 18).invalidateIn(server);
 
             assertThat(database.column(INVALID)).containsExactly("distinct_words", "trigrams");
-            assertThatThrownBy(() -> database.execute("INSERT INTO people VALUES (2, 'Ann')"))
+            assertThatThrownBy(
+                            () -> database.execute("INSERT INTO public.people VALUES (2, 'Ann')"))
                     .hasMessageContaining("distinct_words");
 
             assertThat(AfterUpgrade.run(server, 17, 18))
