@@ -91,8 +91,12 @@ final class SharedFiles {
             PostgresConfig postgres,
             Optional<String> serverStart,
             boolean writable,
-            boolean reserve,
-            OlderAgents.Found olderAgents) {}
+            boolean reserve) {
+
+        Inputs with(PoolerSettings other) {
+            return new Inputs(other, postgres, serverStart, writable, reserve);
+        }
+    }
 
     /**
      * @param number changes whenever a file does
@@ -140,6 +144,10 @@ final class SharedFiles {
 
     Revision update(Inputs in, Usage usage) {
         problems.attempt("settings", () -> writeAll(in, usage));
+        return revision();
+    }
+
+    Revision revision() {
         return new Revision(revision, written.containsKey(SETTINGS), renewals);
     }
 
@@ -150,6 +158,11 @@ final class SharedFiles {
 
     static Connection connect(PostgresConfig postgres) throws SQLException {
         return PgConnections.open(PgConnections.Target.local(postgres, "pooler"), QUERY_LIMIT);
+    }
+
+    /** As PgBouncer does, for a member whose own server can't be asked. */
+    Connection connectTo(Target primary, Inputs in) throws IOException, SQLException {
+        return new LoginRole(secret(in)).connect(primary, in.postgres(), QUERY_LIMIT);
     }
 
     private void writeAll(Inputs in, Usage usage) throws IOException {
@@ -224,7 +237,7 @@ final class SharedFiles {
             problems.list(
                     "some databases lack the pooler's login function",
                     in.writable()
-                            ? login.install(connection, in.postgres(), installed, in.olderAgents())
+                            ? login.install(connection, in.postgres(), installed)
                             : List.of());
         }
     }
@@ -322,6 +335,9 @@ final class SharedFiles {
             values.put(
                     "max_prepared_statements",
                     SessionReset.keepsStatements(installed, in.settings()) ? "200" : "0");
+        }
+        if (!in.settings().sharesSessions()) {
+            server.putSessionLimits(values);
         }
         server.putTls(values, in.postgres());
         values.putAll(in.settings().parameters());

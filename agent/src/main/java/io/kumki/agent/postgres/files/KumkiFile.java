@@ -178,6 +178,11 @@ public enum KumkiFile {
             "The pinned certificates of etcd and of other members, if no CA is configured for them.",
             "yes. The next certificates are then pinned unchecked"),
     POOLER_LOG(".kumki-pooler", Place.BESIDE, "The pooler's logs, unless `log.dir` is set.", "yes"),
+    UNUSED_POOLER(
+            ".kumki-unused-pooler",
+            Place.BESIDE,
+            "The pooler had no clients under Kumki 0.7.0 or earlier, so it doesn't keep transaction mode.",
+            "only after you have set `pool_mode`"),
     FAILED(
             ".failed*",
             Place.BESIDE,
