@@ -43,6 +43,7 @@ import io.kumki.agent.node.Companion;
 import io.kumki.agent.node.NameWarnings;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.StopPermit;
+import io.kumki.agent.postgres.rejoin.diverged.WalExpiry;
 import io.kumki.agent.postgres.rejoin.rewind.RewindGrants;
 import io.kumki.agent.start.StartChecks;
 import io.kumki.agent.time.LoopClock;
@@ -173,6 +174,7 @@ final class AgentFeatures {
                 withEtcd(volume::afterTurn),
                 withEtcd(fitness::afterTurn),
                 always(new RewindGrants(postgres)::afterTurn),
+                always(new WalExpiry(postgres)::afterTurn),
                 always(procedures.rollingRestarter()),
                 always(new PasswordWatch(postgres, core.configuration::usePasswords, clock)),
                 always(new PasswordRotator(core::node, postgres, core.store, clock, core::wake)),

@@ -124,7 +124,9 @@ public final class Views {
                         1,
                         old.volumes(),
                         Optional.empty(),
-                        Optional.empty()));
+                        Optional.empty(),
+                        Optional.empty(),
+                        List.of()));
     }
 
     public Views site(String name, String site) {

@@ -9,10 +9,12 @@ import io.kumki.ha.leader.LeaderWatch;
 import io.kumki.ha.model.HistoryMemory;
 import io.kumki.ha.model.LifecycleMemory;
 import io.kumki.ha.model.Memory;
+import io.kumki.ha.model.ReaderMemory;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.procedure.ReplayWait;
 import io.kumki.ha.slots.IdleSlots;
 import io.kumki.ha.standby.FastFailoverRules;
+import io.kumki.ha.standby.Readers;
 import io.kumki.ha.standby.StandbyWatch;
 import io.kumki.ha.sync.SyncLeaveRules;
 import java.util.OptionalLong;
@@ -40,7 +42,9 @@ public final class MemoryUpdate {
                                         .withAwaitedSinceNanos(ReplayWait.observe(s))
                                         .withFastFailover(FastFailoverRules.observe(s)))
                         .withLifecycle(lifecycle(s));
-        return memory.withLeader(LeaderWatch.observe(s, memory));
+        ReaderMemory readers = Readers.observe(s.withMemory(memory));
+        return memory.withLeader(LeaderWatch.observe(s, memory))
+                .inStandby(it -> it.withReaders(readers));
     }
 
     private static LifecycleMemory lifecycle(Situation s) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.NoReaders;
 import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.Question.Answer;
@@ -11,6 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Checks what one member's agent reports. */
@@ -78,6 +80,14 @@ final class MemberChecks {
                 .ifPresent(
                         problem -> findings.add(Check.members.warning(name + ": " + problem, why)));
         report.standstill().ifPresent(problem -> findings.add(Check.lag.warning(problem, why)));
+        if (report.running()
+                && report.standstill().isEmpty()
+                && report.text(NoReaders.FIELD).equals(Optional.of(NoReaders.BEHIND.text()))) {
+            findings.add(
+                    Check.lag.warning(
+                            name + " gets no readers until it has caught up with the leader",
+                            "Look for long queries and a slow disk on that member."));
+        }
         report.text("foreign_timeline")
                 .ifPresent(problem ->
                         findings.add(Check.timelines.warning(name + ": " + problem, why)));

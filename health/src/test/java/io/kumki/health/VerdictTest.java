@@ -62,6 +62,7 @@ class VerdictTest {
                     2 | 'replication_state': null | isn't streaming | warning yes at_risk yes
                     2 | 'impaired': 'a slow disk' | a slow disk | warning yes at_risk yes
                     2 | 'standstill': {'reason': 'x'} | is stalled | warning yes at_risk yes
+                    2 | 'no_readers': 'behind' | gets no readers | warning yes at_risk yes
                     2 | 'xlog': {'replayed_location': 1} | lacks 8.6 MB | warning yes at_risk yes
                     1 | 'xlog': {'received_location': 999000000} | must replay | warning yes at_risk yes
                     2 | 'timeline': 2, 'foreign_timeline': 'x' | is on timeline 2 | warning yes at_risk yes

@@ -3,6 +3,7 @@ package io.kumki.restapi;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.NoReaders;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ScheduledRestart;
@@ -155,6 +156,7 @@ public record NodeSnapshot(
      *     now
      * @param standstill present if this standby makes no progress although its leader is ahead
      * @param rejoin the current step if this member is rejoining the cluster
+     * @param noReaders why this standby gets no readers
      */
     @RecordBuilder
     public record ServerStatus(
@@ -169,7 +171,8 @@ public record NodeSnapshot(
             List<String> rejectedParameters,
             SortedMap<String, Boolean> slotsReady,
             Optional<Standstill> standstill,
-            Optional<Rejoin> rejoin)
+            Optional<Rejoin> rejoin,
+            Optional<NoReaders> noReaders)
             implements NodeSnapshotServerStatusBuilder.With {
 
         public ServerStatus {

@@ -1956,6 +1956,7 @@ components:
           properties:
             seconds: {type: integer}
             reason: {type: string}
+        no_readers: {type: string, enum: [diverged, uncompared, behind], description: why this standby fails the checks for reading}
         rejoin:
           type: object
           properties:

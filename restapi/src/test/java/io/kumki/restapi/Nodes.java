@@ -234,6 +234,7 @@ public final class Nodes {
                 List.of(),
                 new TreeMap<>(),
                 Optional.empty(),
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -255,6 +256,7 @@ public final class Nodes {
                         List.of(),
                         new TreeMap<>(),
                         Optional.of(new NodeSnapshot.Standstill(time, "it lacks some")),
+                        Optional.empty(),
                         Optional.empty()));
     }
 

@@ -21,6 +21,7 @@ import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.Stall;
 import io.kumki.ha.standby.FastFailoverRules;
+import io.kumki.ha.standby.Readers;
 import io.kumki.ha.standby.StandstillCheck;
 import io.kumki.ha.sync.FailedPromotions;
 import io.kumki.ha.sync.SyncPlan;
@@ -148,7 +149,8 @@ final class SnapshotMaker {
                 List.of(),
                 new TreeMap<>(),
                 StandstillCheck.lasting(s).map(time -> standstill(s, time)),
-                Optional.empty());
+                Optional.empty(),
+                Readers.refusal(s));
     }
 
     private static NodeSnapshot.Standstill standstill(Situation s, Duration time) {

@@ -98,13 +98,13 @@ class HaproxyRulesIT {
     @Test
     void aStandbyThatLagsKeepsItsSessionsWhileThePrimaryTakesNewReads() throws IOException {
         a.replica = 200;
-        // without a limit, even a standby that is cut off gets readers
-        a.document = "{\"state\": \"running\", \"role\": \"replica\", \"cluster_unlocked\": true}";
+        a.document = "{\"state\": \"running\", \"role\": \"replica\"}";
         start(UnaryOperator.identity());
         b.awaitChecks(1);
         Socket report = open(haproxy.readPort);
         assertThat(server(report)).isEqualTo("a");
 
+        a.document = withoutReaders("behind");
         a.replica = 503;
         a.awaitChecks(8);
         assertThat(server(open(haproxy.readPort))).isEqualTo("b");
@@ -115,10 +115,29 @@ class HaproxyRulesIT {
     }
 
     @Test
-    void aLimitOfTheLagExcludesAStandbyThatIsCutOffFromARunningPrimary() throws IOException {
+    void aDivergedStandbyLosesItsSessions() throws IOException {
+        a.replica = 200;
+        a.document = "{\"state\": \"running\", \"role\": \"replica\"}";
+        start(UnaryOperator.identity());
+        b.awaitChecks(1);
+        Socket report = open(haproxy.readPort);
+        assertThat(server(report)).isEqualTo("a");
+
+        a.document = withoutReaders("diverged");
+        a.replica = 503;
+
+        awaitEnd(report);
+    }
+
+    private static String withoutReaders(String cause) {
+        return "{\"state\": \"running\", \"role\": \"replica\", \"no_readers\": \"" + cause + "\"}";
+    }
+
+    @Test
+    void aStandbyThatIsCutOffFromARunningPrimaryGetsNoNewReaders() throws IOException {
         a.replica = 200;
         a.document = "{\"cluster_unlocked\": true, \"replication_state\": \"streaming\"}";
-        start(file -> TestHaproxy.changed(file, "\"/replica\"", "\"/replica?lag=1MB\""));
+        start(UnaryOperator.identity());
         a.awaitChecks(4);
         assertThat(server(open(haproxy.readPort))).isEqualTo("a");
 

@@ -9,6 +9,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -78,6 +79,7 @@ class KeptDirectoryIT {
             cluster.awaitHealthy();
             assertThat(old.logText()).doesNotContain("rule=rejoin.clones", "no repair is allowed");
             assertThat(old.query("SELECT count(*) FROM t")).isEqualTo("1");
+            awaitKeptCommits(cluster, old);
         }
     }
 
@@ -104,13 +106,26 @@ class KeptDirectoryIT {
             assertThat(old.logText()).doesNotContain("rule=rejoin.clones");
             assertThat(mine).hasContent("precious");
             assertThat(relations(old).keySet()).containsAll(before.keySet());
+            assertThat(old.status("/replica")).isEqualTo(503);
+            assertThat(old.status("/read-only")).isEqualTo(503);
 
             leader.send("PATCH", "/config", "{\"postgresql\": {\"" + setting + "\": true}}");
             cluster.awaitHealthy();
             assertThat(old.logText()).contains("rule=rejoin.clones");
             assertThat(mine).doesNotExist();
             assertThat(old.query("SELECT count(*) FROM t")).isEqualTo("1");
+            awaitKeptCommits(cluster, old);
         }
+    }
+
+    private static void awaitKeptCommits(TestCluster cluster, TestNode node) {
+        InProcessCtl ctl = new InProcessCtl(node);
+        Pattern kept = Pattern.compile(node.name + " keeps diverged WAL with [1-9]\\d* commit");
+        Await.until(
+                "the kept commits in kumkictl why",
+                LIMIT,
+                () -> kept.matcher(ctl.exits(0, "why")).find(),
+                cluster::describe);
     }
 
     /** It says that only an operator can go on, or follows in vain. */

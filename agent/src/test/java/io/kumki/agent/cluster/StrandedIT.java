@@ -118,10 +118,16 @@ class StrandedIT {
                 cluster::describe);
         blocked.execute("SELECT pg_wal_replay_pause()");
         Await.until(
-                "health while replay is paused by hand",
-                Duration.ofSeconds(20),
-                () -> blocked.status("/replica") == 200 && stalledSeconds(blocked) == 0,
+                "only its age to count while replay is paused by hand",
+                Duration.ofSeconds(60),
+                () ->
+                        stalledSeconds(blocked) == 0
+                                && blocked.json("/patroni")
+                                        .path("no_readers")
+                                        .asText()
+                                        .equals("behind"),
                 cluster::describe);
+        assertThat(blocked.status("/replica")).isEqualTo(503);
         assertThat(blocked.query("SELECT pg_is_wal_replay_paused()")).isEqualTo("t");
         assertThat(blocked.json("/patroni").has("standstill")).isFalse();
 

@@ -135,7 +135,7 @@ public enum PostgresKey implements Key {
     USE_PG_REWIND(
             key("postgresql.use_pg_rewind", Form.BOOLEAN)
                     .means("[rewind](../trouble/rejoin.md) a member whose WAL has diverged")
-                    .byDefault(false)),
+                    .byDefault(true)),
     REWIND(
             key("postgresql.rewind", Form.unchecked("a list"))
                     .means(

@@ -24,7 +24,7 @@ public enum SliceKey implements Key {
     STANDBYS(
             key("endpoint_slices.standbys", Form.TEXT)
                     .means(
-                            "the EndpointSlice that gets the streaming standbys without the tag `noloadbalance`")),
+                            "the EndpointSlice that gets the streaming standbys that [may get readers](rest.md#which-standbys-get-readers)")),
     ETCD_SELECTOR(
             key("endpoint_slices.etcd_selector", Form.TEXT)
                     .means(

@@ -2,6 +2,7 @@ package io.kumki.dcs.cluster;
 
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,6 +20,8 @@ import java.util.TreeMap;
  * @param site its zone or data centre
  * @param unfit why it couldn't do all of a leader's job, as its self-tests show. Others are
  *     preferred then
+ * @param noReaders why its standby gets no readers; empty for Patroni members
+ * @param divergedWal a sentence for each piece of diverged WAL that it keeps
  */
 @RecordBuilder
 public record Member(
@@ -30,8 +33,14 @@ public record Member(
         long leaseId,
         Volumes volumes,
         Optional<Site> site,
-        Optional<String> unfit)
+        Optional<String> unfit,
+        Optional<NoReaders> noReaders,
+        List<String> divergedWal)
         implements MemberBuilder.With {
+
+    public Member {
+        divergedWal = List.copyOf(divergedWal);
+    }
 
     /** A member that doesn't report its volumes, and has no site. */
     public Member(
@@ -50,7 +59,9 @@ public record Member(
                 leaseId,
                 Volumes.UNKNOWN,
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                Optional.empty(),
+                List.of());
     }
 
     /**

@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.Member.Addresses;
 import io.kumki.dcs.cluster.Member.Status;
 import io.kumki.dcs.cluster.Member.WalProgress;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.NoReaders;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ReplicationState;
 import io.kumki.dcs.cluster.ScheduledRestart;
@@ -79,6 +80,10 @@ public final class MemberJson {
                 .archiverStuck()
                 .ifPresent(segment -> fields.put("archiver_stuck", segment));
         member.unfit().ifPresent(why -> fields.put("unfit", why));
+        member.noReaders().ifPresent(cause -> fields.put(NoReaders.FIELD, cause.text()));
+        if (!member.divergedWal().isEmpty()) {
+            fields.put("diverged_wal", member.divergedWal());
+        }
         return fields;
     }
 
@@ -121,11 +126,19 @@ public final class MemberJson {
                                     .orElse(Volumes.UNKNOWN)
                                     .withArchiverStuck(fields.text("archiver_stuck")),
                             fields.site("site"),
-                            fields.text("unfit"));
+                            fields.text("unfit"),
+                            fields.text(NoReaders.FIELD).flatMap(NoReaders::parse),
+                            divergedWal(fields));
             return new Parsed<>(member, fields.problems());
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(nameOnly, notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
+    }
+
+    private static List<String> divergedWal(JsonFields fields) {
+        return fields.object().get("diverged_wal") instanceof List<?> sentences
+                ? sentences.stream().filter(String.class::isInstance).map(String.class::cast).toList()
+                : List.of();
     }
 
     private static Addresses addresses(JsonFields fields) {

@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.Member.Addresses;
 import io.kumki.dcs.cluster.Member.Status;
 import io.kumki.dcs.cluster.Member.WalProgress;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.NoReaders;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.ReportPhrases;
 import io.kumki.dcs.cluster.ScheduledRestart;
@@ -49,6 +50,17 @@ class WireJsonTest {
         assertThat(MemberJson.read(A, text, 0).value()).isEqualTo(member);
         assertThat(MemberJson.read(A, "{\"volumes\":{\"data\":7,\"wal\":{}}}", 0).value().volumes())
                 .isEqualTo(Volumes.UNKNOWN);
+    }
+
+    @Test
+    void the_readers_and_the_kept_wal_come_back() {
+        Member member =
+                Member.nameOnly(A)
+                        .withNoReaders(Optional.of(NoReaders.BEHIND))
+                        .withDivergedWal(List.of("one", "two"));
+        String text = MemberJson.write(member);
+        assertThat(text).contains("\"no_readers\":\"behind\"");
+        assertThat(MemberJson.read(A, text, 0).value()).isEqualTo(member);
     }
 
     @Test

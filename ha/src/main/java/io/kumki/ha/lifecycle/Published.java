@@ -12,6 +12,7 @@ import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.Procedure;
 import io.kumki.ha.model.Situation;
+import io.kumki.ha.standby.Readers;
 import io.kumki.ha.sync.SyncLeaveRules;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -179,7 +180,9 @@ public final class Published {
                 s.lease().leaseId().orElse(0),
                 s.server().health().volumes().coarse(),
                 s.self().site(),
-                s.server().health().unfit().filter(_ -> !s.iHoldKey()));
+                s.server().health().unfit().filter(_ -> !s.iHoldKey()),
+                Readers.refusal(s),
+                s.server().health().divergedWal());
     }
 
     /** The configured tags, with {@code nosync} while it leaves the synchronous standbys. */

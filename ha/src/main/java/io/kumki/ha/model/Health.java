@@ -4,6 +4,7 @@ import io.kumki.dcs.cluster.LineRecord;
 import io.kumki.dcs.cluster.Volumes;
 import io.soabase.recordbuilder.core.RecordBuilder;
 import java.time.Duration;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 
@@ -19,6 +20,7 @@ import java.util.Optional;
  * @param survivor of the last {@code kumkictl survive}, as the archive shows
  * @param standbyCrashes describes a standby that keeps crashing
  * @param unfit why this standby couldn't do all of a leader's job
+ * @param divergedWal a sentence for each piece of diverged WAL that this member keeps
  */
 @RecordBuilder
 public record Health(
@@ -30,8 +32,13 @@ public record Health(
         Duration archiveBacklog,
         Optional<LineRecord.Survivor> survivor,
         Optional<String> standbyCrashes,
-        Optional<String> unfit)
+        Optional<String> unfit,
+        List<String> divergedWal)
         implements HealthBuilder.With {
+
+    public Health {
+        divergedWal = List.copyOf(divergedWal);
+    }
 
     /** Without a stall, damaged WAL or any backlog. */
     public Health(Volumes volumes, Optional<Cause> ended) {
@@ -44,7 +51,8 @@ public record Health(
                 Duration.ZERO,
                 Optional.empty(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                List.of());
     }
 
     /** Nothing is known. */

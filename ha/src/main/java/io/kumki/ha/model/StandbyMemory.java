@@ -13,6 +13,7 @@ import java.util.OptionalLong;
  * @param standstill when this standby stopped advancing although its leader is ahead
  * @param announcedSinceNanos when this member began to announce a new base backup
  * @param awaitedSinceNanos when a procedure began to wait for this standby's replay
+ * @param readers what decides whether this standby gets readers
  */
 @RecordBuilder
 public record StandbyMemory(
@@ -21,7 +22,8 @@ public record StandbyMemory(
         Optional<Standstill> standstill,
         OptionalLong announcedSinceNanos,
         OptionalLong awaitedSinceNanos,
-        FastFailoverMemory fastFailover)
+        FastFailoverMemory fastFailover,
+        ReaderMemory readers)
         implements StandbyMemoryBuilder.With {
 
     static final StandbyMemory FRESH =
@@ -31,7 +33,8 @@ public record StandbyMemory(
                     Optional.empty(),
                     OptionalLong.empty(),
                     OptionalLong.empty(),
-                    FastFailoverMemory.FRESH);
+                    FastFailoverMemory.FRESH,
+                    ReaderMemory.FRESH);
 
     /** Until then this standby streams from the leader instead of its {@code replicatefrom}. */
     public record Avoided(MemberName member, long untilNanos) {}

@@ -151,7 +151,7 @@ public final class RejoinRules {
                         s,
                         target,
                         (repeats
-                                        ? "it can serve reads until pg_rewind is tried again"
+                                        ? "it accepts direct connections until pg_rewind is tried again"
                                         : "no repair is allowed")
                                 + ", although "
                                 + why);

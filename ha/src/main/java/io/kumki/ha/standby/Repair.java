@@ -29,7 +29,7 @@ public final class Repair {
 
     private static final Duration FIRST_REWIND_PAUSE = Duration.ofSeconds(10);
 
-    /** Each rewind stops a server that may be serving reads. */
+    /** Each rewind stops a server that an operator may be reading from. */
     private static final Duration LONGEST_REWIND_PAUSE = Duration.ofMinutes(5);
 
     private Repair() {}

@@ -2,6 +2,7 @@ package io.kumki.restapi.documents;
 
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.NoReaders;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.Volumes;
 import io.kumki.dcs.json.MemberJson;
@@ -43,6 +44,7 @@ public final class StatusDocument {
         document.put("role", server.role().text());
         server.answer().ifPresent(answer -> putAnswer(document, answer, probes));
         probes.standstill().ifPresent(still -> document.put("standstill", standstill(still)));
+        server.noReaders().ifPresent(cause -> document.put(NoReaders.FIELD, cause.text()));
         server.rejoin().ifPresent(step -> document.put("rejoin", rejoin(step)));
         if (node.settings().pause()) {
             document.put("pause", true);

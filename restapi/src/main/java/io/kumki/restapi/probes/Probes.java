@@ -219,7 +219,7 @@ public record Probes(
             return replica(query);
         }
         if (path.contains("read-only") && !path.contains("sync") && !path.contains("quorum")) {
-            return leadsAsPrimary() || standbyLeader() || replica(query);
+            return leaderServesReads() || replica(query);
         }
         if (path.contains("health")) {
             return running();
@@ -235,9 +235,9 @@ public record Probes(
             case "/quorum" -> quorum && replica(query);
             case "/async", "/asynchronous" -> !sync && !quorum && replica(query);
             case "/read-only-sync", "/read-only-synchronous" ->
-                    leadsAsPrimary() || standbyLeader() || (sync && replica(query));
+                    leaderServesReads() || (sync && replica(query));
             case "/read-only-quorum" ->
-                    leadsAsPrimary() || standbyLeader() || (quorum && replica(query));
+                    leaderServesReads() || (quorum && replica(query));
             default -> false;
         };
     }
@@ -254,6 +254,10 @@ public record Probes(
     private boolean mayCommit() {
         boolean awaitsPromotion = role(ServerRole.REPLICA) || role(ServerRole.STANDBY_LEADER);
         return !awaitsPromotion && node.condition().stall().isEmpty();
+    }
+
+    private boolean leaderServesReads() {
+        return leadsAsPrimary() || (standbyLeader() && node.server().noReaders().isEmpty());
     }
 
     /** A primary that can't commit may still serve reads. */
@@ -286,6 +290,7 @@ public record Probes(
                 && !node.tags().noloadbalance()
                 && !lags(query)
                 && standstill().isEmpty()
+                && node.server().noReaders().isEmpty()
                 && query.get("replication_state")
                         .map(ReplicationState::new)
                         .map(wanted -> replicationState().filter(wanted::equals).isPresent())

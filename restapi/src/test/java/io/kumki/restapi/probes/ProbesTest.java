@@ -14,6 +14,7 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.NoReaders;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.Nodes;
@@ -399,6 +400,22 @@ class ProbesTest {
                 new Probes(Nodes.standingStill(Duration.ofMillis(29_999)), System.nanoTime());
         assertThat(shortly.healthy("/replica", Query.NONE)).isTrue();
         assertThat(StatusDocument.of(shortly)).doesNotContainKey("standstill");
+    }
+
+    @Test
+    void aStandbyWithoutReadersFailsOnlyTheChecksForReading() {
+        NodeSnapshot node = standby();
+        for (NoReaders cause : NoReaders.values()) {
+            Probes probes =
+                    new Probes(
+                            node.withServer(node.server().withNoReaders(Optional.of(cause))),
+                            System.nanoTime());
+            for (String path : List.of("/replica", "/read-only", "/async")) {
+                assertThat(probes.healthy(path, Query.NONE)).as(path).isFalse();
+            }
+            assertThat(probes.healthy("/health", Query.NONE)).isTrue();
+            assertThat(StatusDocument.of(probes).get("no_readers")).isEqualTo(cause.text());
+        }
     }
 
     @Test

@@ -25,9 +25,7 @@ public final class OldLayouts {
             Map<String, @Nullable Object> roles = new LinkedHashMap<>();
             move(postgresql, "superuser", roles, "superuser");
             move(postgresql, "replication", roles, "replication");
-            if (move(postgresql, "pg_rewind", roles, "rewind")) {
-                postgresql.putIfAbsent("use_pg_rewind", true);
-            }
+            move(postgresql, "pg_rewind", roles, "rewind");
             if (!roles.isEmpty()) {
                 postgresql.put("authentication", roles);
             }
@@ -36,15 +34,13 @@ public final class OldLayouts {
         return renewed;
     }
 
-    private static boolean move(
+    private static void move(
             Map<String, @Nullable Object> from,
             String name,
             Map<String, @Nullable Object> to,
             String newName) {
-        if (!(from.get(name) instanceof Map)) {
-            return false;
+        if (from.get(name) instanceof Map) {
+            to.put(newName, from.remove(name));
         }
-        to.put(newName, from.remove(name));
-        return true;
     }
 }

@@ -1,6 +1,7 @@
 package io.kumki.agent.features.citus;
 
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.NoReaders;
 import io.kumki.restapi.CitusStatus;
 import java.util.List;
 import java.util.Optional;
@@ -30,6 +31,7 @@ record GroupLayout(int group, NodeAddress primary, List<NodeAddress> secondaries
     private static List<NodeAddress> secondaries(ClusterView view, NodeAddress primary) {
         return view.members().values().stream()
                 .filter(member -> member.status().running() && !member.tags().noloadbalance())
+                .filter(member -> !member.noReaders().equals(Optional.of(NoReaders.DIVERGED)))
                 .flatMap(member -> NodeAddress.of(member).stream())
                 .filter(address -> !address.equals(primary))
                 .distinct()

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides which addresses the Services lead to (ADR 22). A leader whose server takes writes sets
@@ -45,7 +46,7 @@ public final class EndpointSlices implements Companion, RoleListener {
     }
 
     /**
-     * @param running the standbys that may get clients
+     * @param running the servers that may get readers
      * @param streaming those of them that stream
      */
     private record State(Role role, Set<String> running, Set<String> streaming) {
@@ -105,10 +106,7 @@ public final class EndpointSlices implements Companion, RoleListener {
         begun = true;
         State before = state;
         Role role = role(s);
-        state =
-                role == Role.SERVES
-                        ? new State(role, standbysOf(s, false), standbysOf(s, true))
-                        : State.of(role);
+        state = role == Role.SERVES ? serving(s) : State.of(role);
         leaseEndNanos = s.nowNanos() + s.leaseLeft().toNanos();
         if (before.role() != Role.SERVES) {
             settledNanos = s.nowNanos() + s.settings().timing().ttl().toNanos();
@@ -202,18 +200,30 @@ public final class EndpointSlices implements Companion, RoleListener {
         return listed.stream().filter(one -> !one.equals(address)).collect(Collectors.toSet());
     }
 
-    private static Set<String> standbysOf(Situation s, boolean onlyStreaming) {
-        return s.cluster().members().values().stream()
-                .filter(member -> !member.name().equals(s.me()) && takesReaders(member))
-                .filter(member -> !onlyStreaming || member.streams())
-                .flatMap(member -> member.addresses().connUrl().stream())
+    /** If no standby's data is fit to be read, as after a long bulk load, the leader serves. */
+    private State serving(Situation s) {
+        List<Member> standbys =
+                s.cluster().members().values().stream()
+                        .filter(member -> !member.name().equals(s.me()) && isBalanced(member))
+                        .toList();
+        List<Member> fit = standbys.stream().filter(member -> member.noReaders().isEmpty()).toList();
+        return fit.isEmpty() && !standbys.isEmpty()
+                ? new State(Role.SERVES, Set.of(address), Set.of(address))
+                : new State(
+                        Role.SERVES,
+                        addresses(fit.stream()),
+                        addresses(fit.stream().filter(Member::streams)));
+    }
+
+    private static Set<String> addresses(Stream<Member> members) {
+        return members.flatMap(member -> member.addresses().connUrl().stream())
                 .map(URL::matcher)
                 .filter(Matcher::matches)
                 .map(url -> url.group(1))
                 .collect(Collectors.toSet());
     }
 
-    private static boolean takesReaders(Member member) {
+    private static boolean isBalanced(Member member) {
         return member.status().role().is(ServerRole.REPLICA)
                 && member.status().running()
                 && !member.tags().noloadbalance();

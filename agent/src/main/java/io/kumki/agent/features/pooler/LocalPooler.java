@@ -285,6 +285,12 @@ final class LocalPooler {
         Route toPrimary = routes.toPrimary(last, primary, clock.nanos());
         Route toLocal = routes.toLocal(last, local());
         problems.list(
+                "the pooler's port to the local standby is closed",
+                toLocal.state() == Route.State.CUT_OFF
+                                && settings.flatMap(PoolerSettings::standbyListen).isPresent()
+                        ? List.of("that standby gets no readers; see no_readers in GET /patroni")
+                        : List.of());
+        problems.list(
                 "the pooler is closed, so that clients try another member",
                 toPrimary.state() == Route.State.CUT_OFF
                         ? List.of("it can't reach a primary; check this member's network")

@@ -13,6 +13,7 @@ final class PoolerRoutes {
     private final Serving serving;
     private final PrimarySearch search;
     private final BrokenLink brokenLink = new BrokenLink();
+    private final UnfitStandby unfit = new UnfitStandby();
     private String localRole = "";
     private int renewals;
     private long connectedNanos;
@@ -25,6 +26,7 @@ final class PoolerRoutes {
 
     void observe(Situation s) {
         brokenLink.observe(s);
+        unfit.observe(s);
         if (s.server().answer().isPresent()) {
             localRole = s.server().primary() ? "primary " + s.timeline() : "standby";
         }
@@ -35,11 +37,13 @@ final class PoolerRoutes {
         renewals++;
     }
 
-    /** The port opens once the local server has answered. */
+    /** The port opens once the local server has answered, unless that gets no readers. */
     Route toLocal(Situation s, Target local) {
         return new Route(
                 Optional.of(local).filter(_ -> !localRole.isEmpty()),
-                serving.admitsClients(s) ? Route.State.SERVES : Route.State.IN_DOUBT,
+                unfit.closesPort()
+                        ? Route.State.CUT_OFF
+                        : serving.admitsClients(s) ? Route.State.SERVES : Route.State.IN_DOUBT,
                 renewals + localRole);
     }
 

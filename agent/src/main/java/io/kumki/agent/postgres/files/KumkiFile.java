@@ -147,6 +147,11 @@ public enum KumkiFile {
             Place.BESIDE,
             "This member's keys, certificates, logs and unarchived WAL, during a rewind or a copy. If it can't be created here, it is beside the `pgpass` file.",
             "no"),
+    DIVERGED_WAL(
+            ".kumki-diverged",
+            Place.BESIDE,
+            "The WAL that a rewind or a copy has removed, for 14 days. It may have the last copy of commits. If it can't be created here, it is beside the `pgpass` file.",
+            "yes, if you don't need those commits"),
     KEPT_DATA(
             ".kumki-old",
             Place.BESIDE,

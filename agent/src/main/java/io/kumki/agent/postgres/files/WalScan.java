@@ -40,6 +40,13 @@ public final class WalScan implements AutoCloseable {
     /** With resource manager 0, this record leaves the rest of its segment unused. */
     private static final int SWITCH = 0x40;
 
+    /** The resource manager of transactions, and the bits that name its operation. */
+    private static final int TRANSACTIONS = 1;
+
+    private static final int OPERATION = 0x70;
+    private static final int COMMIT = 0x00;
+    private static final int COMMIT_PREPARED = 0x30;
+
     /**
      * Where the WAL is.
      *
@@ -68,6 +75,7 @@ public final class WalScan implements AutoCloseable {
     private final ByteBuffer page;
     private long pageAddress = -1;
     private long segment = -1;
+    private long commits;
     private @Nullable FileChannel file;
 
     /**
@@ -88,6 +96,11 @@ public final class WalScan implements AutoCloseable {
         } catch (IOException e) {
             return new Step.Damaged("its file can't be read: " + e);
         }
+    }
+
+    /** How many of the valid records so far have committed a transaction. */
+    public long commits() {
+        return commits;
     }
 
     private Step read(long start) throws IOException {
@@ -156,6 +169,11 @@ public final class WalScan implements AutoCloseable {
         checksum.update(header.slice(0, RECORD_CHECKSUM));
         if ((int) checksum.getValue() != header.getInt(RECORD_CHECKSUM)) {
             return new Step.Damaged("a record has the wrong checksum");
+        }
+        int operation = header.get(RECORD_INFO) & OPERATION;
+        if (header.get(RECORD_MANAGER) == TRANSACTIONS
+                && (operation == COMMIT || operation == COMMIT_PREPARED)) {
+            commits++;
         }
         boolean switches =
                 header.get(RECORD_MANAGER) == 0 && (header.get(RECORD_INFO) & 0xF0) == SWITCH;

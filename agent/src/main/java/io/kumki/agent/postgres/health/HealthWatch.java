@@ -1,11 +1,13 @@
 package io.kumki.agent.postgres.health;
 
 import io.kumki.agent.postgres.files.ArchiveBacklog;
+import io.kumki.agent.postgres.rejoin.diverged.KeptWal;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.ha.model.Health;
 import io.kumki.ha.model.LocalServer;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,6 +27,7 @@ public final class HealthWatch {
     private final InstantSource wall;
     private final AtomicReference<Look> last = new AtomicReference<>(Look.NONE);
     private final AtomicReference<String> cluster = new AtomicReference<>("");
+    private volatile List<String> divergedWal = List.of();
 
     /**
      * @param clock monotonic nanoseconds
@@ -67,9 +70,11 @@ public final class HealthWatch {
         } else {
             archiver.reset();
         }
+        divergedWal = new KeptWal(installation.config()).described();
         return server.withHealth(
                 new Health(volumes.look().withArchiverStuck(archiver.stuckOn()), cause(server))
                         .withStandbyCrashes(crashes.described())
+                        .withDivergedWal(divergedWal)
                         .withArchiveBacklog(archiver.backlog(wall.instant()))
                         .withRedoBytes(new RedoSize(installation).of(server)));
     }
@@ -79,6 +84,7 @@ public final class HealthWatch {
         return server.withHealth(
                 new Health(volumes.last().withArchiverStuck(archiver.stuckOn()), last.get().cause())
                         .withStandbyCrashes(crashes.described())
+                        .withDivergedWal(divergedWal)
                         .withArchiveBacklog(archiver.backlog(wall.instant())));
     }
 

@@ -11,7 +11,6 @@ class LockedOutRolesTest {
     private static final String ROLES =
             """
             postgresql:
-              use_pg_rewind: true
               authentication:
                 superuser: {username: admin}
                 replication: {username: rep}
@@ -25,6 +24,12 @@ class LockedOutRolesTest {
                         text -> assertThat(text).contains("'host postgres admin NETWORK"),
                         text -> assertThat(text).contains("'host replication rep NETWORK"),
                         text -> assertThat(text).contains("'host postgres rew NETWORK"));
+    }
+
+    @Test
+    void rewindsAreOnUnlessTheyAreSwitchedOff() throws Exception {
+        assertThat(merged("[]").postgres().rejoin().usePgRewind()).isTrue();
+        assertThat(merged("[], use_pg_rewind: false").postgres().rejoin().usePgRewind()).isFalse();
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.kumki.agent.time.VertxClock;
 import io.kumki.common.tls.TestKeys;
 import io.kumki.config.HostPort;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.NoReaders;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.LocalServer;
@@ -176,6 +177,21 @@ class EndpointSlicesTest {
         onLoop(second::close);
 
         awaitAddresses("standbys", "2001:db8::3");
+    }
+
+    @Test
+    void thePrimaryTakesTheReadersOnlyIfNoStandbyIsFit() {
+        Situations cluster = Situations.leader();
+        standby(cluster, "n2", SECOND, "streaming", Tags.NONE);
+        standby(cluster, "n3", "192.0.2.3", "streaming", Tags.NONE);
+        turn(first, cluster);
+        awaitAddresses("standbys", SECOND, "192.0.2.3");
+
+        turn(first, cluster.change("n3", it -> it.withNoReaders(Optional.of(NoReaders.BEHIND))));
+        awaitAddresses("standbys", SECOND);
+
+        turn(first, cluster.change("n2", it -> it.withNoReaders(Optional.of(NoReaders.DIVERGED))));
+        awaitAddresses("standbys", FIRST);
     }
 
     @Test

@@ -91,6 +91,7 @@ public final class WhyCommand extends ClusterCommand {
                     return DONE;
                 }
                 if (!all) {
+                    printDivergedWal(members);
                     groups.views()
                             .forEach((group, view) ->
                                     explainVacancy(
@@ -103,9 +104,24 @@ public final class WhyCommand extends ClusterCommand {
             if (members.isEmpty()) {
                 throw new CtlException(cluster.name() + " cluster doesn't have any members");
             }
-            return new Decisions(session(), format.chosen(), number, all).show(members)
-                    ? DONE
-                    : FAILED;
+            boolean answered = new Decisions(session(), format.chosen(), number, all).show(members);
+            if (format.chosen() == OutputFormat.pretty) {
+                printDivergedWal(members);
+            }
+            return answered ? DONE : FAILED;
+        }
+    }
+
+    private void printDivergedWal(List<Member> members) {
+        List<String> lines =
+                members.stream()
+                        .flatMap(member ->
+                                member.divergedWal().stream()
+                                        .map(kept -> member.name() + " keeps " + kept))
+                        .toList();
+        if (!lines.isEmpty()) {
+            print("");
+            lines.forEach(this::print);
         }
     }
 

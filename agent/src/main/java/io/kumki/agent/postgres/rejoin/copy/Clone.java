@@ -16,6 +16,7 @@ import io.kumki.agent.postgres.rejoin.data.MountPoints;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
+import io.kumki.agent.postgres.rejoin.diverged.DivergedWal;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Upstream;
 import java.io.IOException;
@@ -197,6 +198,9 @@ public final class Clone {
                     "the archive doesn't accept WAL that only this member has, and a new base backup"
                             + " would remove it: see archive_command");
         }
+        if (source.isPresent() && replacesUnasked(dataDir)) {
+            new DivergedWal(current, programs, cancellation).keep(source.get());
+        }
         for (String name : methods) {
             if (cancellation.cancelled()) {
                 return new OperationResult.Cancelled();
@@ -230,6 +234,14 @@ public final class Clone {
                 failures.isEmpty()
                         ? "no replica method works without a source"
                         : "clone: " + String.join("; ", failures));
+    }
+
+    /** Whether intact data is replaced without an operator's command. */
+    private boolean replacesUnasked(Path dataDir) throws IOException {
+        return prepared.map(Prepared::purpose)
+                        .filter(purpose -> purpose.replaces() && !purpose.requested())
+                        .isPresent()
+                && UnfinishedMarker.isWhole(dataDir);
     }
 
     /** Archives the old data's pending WAL. A copy that an operator requested doesn't wait. */

@@ -37,8 +37,6 @@ public final class OwnFiles {
 
     private static final Logger LOG = LoggerFactory.getLogger(OwnFiles.class);
 
-    private static final String SUFFIX = KumkiFile.OWN_FILES.text();
-
     /** A file that is still being copied. */
     private static final String PART = KumkiFile.PART.text();
 
@@ -66,11 +64,15 @@ public final class OwnFiles {
     public OwnFiles(PostgresConfig config) {
         this.config = config;
         this.dataDir = config.files().dataDir().toAbsolutePath().normalize();
-        // the parent of a mount point often belongs to root
-        this.shelf =
-                Files.isWritable(dataDir.resolveSibling("."))
-                        ? Path.of(dataDir + SUFFIX)
-                        : Path.of(config.files().pgpass().toAbsolutePath() + SUFFIX);
+        this.shelf = beside(config, KumkiFile.OWN_FILES);
+    }
+
+    /** A place outside the data directory. The parent of a mount point often belongs to root. */
+    public static Path beside(PostgresConfig config, KumkiFile name) {
+        Path dataDir = config.files().dataDir().toAbsolutePath().normalize();
+        return Files.isWritable(dataDir.resolveSibling("."))
+                ? Path.of(dataDir + name.text())
+                : Path.of(config.files().pgpass().toAbsolutePath() + name.text());
     }
 
     /**

@@ -16,6 +16,7 @@ import io.kumki.agent.postgres.rejoin.archive.ArchiveWait;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.diverged.DivergedWal;
 import io.kumki.agent.postgres.sql.PgPass;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.ha.model.Upstream;
@@ -36,9 +37,9 @@ import org.slf4j.LoggerFactory;
  * thread.
  *
  * <p>It stops the server. It checks that the source is a primary with a checkpoint on its timeline,
- * and does a dry run. It keeps or archives the pending segments. Then it sets the marker, runs
- * pg_rewind, and removes the marker. So an early failure leaves a usable directory, and a directory
- * with an interrupted rewind is never started.
+ * and does a dry run. It keeps or archives the pending segments, and keeps the {@link DivergedWal}.
+ * Then it sets the marker, runs pg_rewind, and removes the marker. So an early failure leaves a
+ * usable directory, and a directory with an interrupted rewind is never started.
  *
  * <p>The former local slots don't come back: pg_rewind empties {@code pg_replslot}.
  */
@@ -130,7 +131,10 @@ public final class Rewind {
         } catch (IdleData.KeptException e) {
             return new OperationResult.Postponed(String.valueOf(e.getMessage()));
         } catch (IOException e) {
-            return new OperationResult.Failed("cannot rewind to " + leader + ": " + e.getMessage());
+            return cancellation.cancelled()
+                    ? new OperationResult.Cancelled()
+                    : new OperationResult.Failed(
+                            "cannot rewind to " + leader + ": " + e.getMessage());
         }
     }
 
@@ -210,6 +214,7 @@ public final class Rewind {
                     return new OperationResult.Postponed(
                             "the archive doesn't accept WAL that only this member has, there is no room for a copy, and pg_rewind would remove it: see archive_command");
                 }
+                new DivergedWal(current, programs, cancellation).keep(leader);
                 if (cancellation.cancelled()) {
                     return new OperationResult.Cancelled();
                 }

@@ -13,6 +13,7 @@ import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
+import io.kumki.agent.postgres.rejoin.diverged.KeptWal;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer.ClusterState;
@@ -20,6 +21,8 @@ import io.kumki.ha.model.Upstream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -55,6 +58,9 @@ class RewindIT {
                 a.sql("GRANT EXECUTE ON FUNCTION pg_catalog." + function + " TO rewinder");
             }
             a.sql("CREATE TABLE public.t (n int)");
+            // an automatic ANALYZE would be one more commit
+            a.sql("ALTER SYSTEM SET autovacuum = off");
+            a.sql("SELECT pg_reload_conf()");
             b.cloning().run(Optional.of(a.asUpstream()), false, NEVER);
             b.follow(a).start();
             a.sql("CREATE TABLE public.many AS SELECT generate_series(1, 40000) AS n");
@@ -112,8 +118,10 @@ class RewindIT {
             assertThat(a.rewind().run(b.asUpstream(), NEVER).toString())
                     .contains("nonsense", "nothing was changed");
             a.rewindOptions("--debug", "--progress");
+            commitsThatCannotBeKeptStopTheRewind(a, b);
             assertThat(a.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
+            keepsCommitsForTwoWeeks(a, "4 commits");
             assertThat(
                             b.ask(
                                     "SELECT pg_current_wal_insert_lsn() > '"
@@ -137,6 +145,8 @@ class RewindIT {
                 TestServer b = TestServer.at(base, "b");
                 TestServer c = TestServer.at(base, "c")) {
             a.sql("CREATE TABLE public.t (n int)");
+            a.sql("ALTER SYSTEM SET autovacuum = off");
+            a.sql("SELECT pg_reload_conf()");
             for (TestServer standby : List.of(b, c)) {
                 standby.cloning().run(Optional.of(a.asUpstream()), false, NEVER);
                 standby.follow(a).start();
@@ -176,6 +186,7 @@ class RewindIT {
             writeOwnFiles(c, "of c");
             assertThat(c.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
+            keepsCommitsForTwoWeeks(c, "1 commit");
             assertThat(new ArchiveBacklog(c.dataDir).pending())
                     .as("the archive is down")
                     .contains(segment);
@@ -194,6 +205,37 @@ class RewindIT {
             c.stop("fast");
             ownFilesOutlastCopies(c, b);
         }
+    }
+
+    /** It then leaves what a killed agent would: a copy that has only begun. */
+    private static void commitsThatCannotBeKeptStopTheRewind(TestServer server, TestServer leader)
+            throws Exception {
+        Path place = Files.writeString(Path.of(server.dataDir + ".kumki-diverged"), "in the way");
+        assertThat(server.rewind().run(leader.asUpstream(), NEVER))
+                .isInstanceOfSatisfying(
+                        OperationResult.Failed.class,
+                        failed ->
+                                assertThat(failed.reason())
+                                        .contains("the data stays", "kumkictl reinit"));
+        assertThat(UnfinishedMarker.isWhole(server.dataDir)).isTrue();
+        Files.delete(place);
+        Files.writeString(Files.createDirectories(place.resolve(".kumki-part")).resolve("x"), "");
+    }
+
+    /** The commits are counted in the copies, so these are whole. */
+    private static void keepsCommitsForTwoWeeks(TestServer server, String commits)
+            throws Exception {
+        KeptWal kept = new KeptWal(server.config());
+        Path place = Path.of(server.dataDir + ".kumki-diverged");
+        kept.removeExpired(Instant.now().plus(Duration.ofDays(13)));
+        assertThat(kept.described())
+                .singleElement()
+                .asString()
+                .startsWith("diverged WAL with " + commits + " that the cluster lacks")
+                .contains(place.toString());
+
+        kept.removeExpired(Instant.now().plus(Duration.ofDays(15)));
+        assertThat(place).isEmptyDirectory();
     }
 
     /**
