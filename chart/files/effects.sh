@@ -9,17 +9,14 @@ check_parameters() {
     local pod status rejected
     for pod in "${pods[@]}"; do
         status=$(request "$pod" 30 'GET /patroni?fresh=true HTTP/1.0')
-        case $status in
-            *'"rejected_parameters":'*) rejected=$(list rejected_parameters <<<"$status") ;;
-            *'"parameter_problems":'*) rejected=$(list parameter_problems <<<"$status" | earlier_rejected_parameters) ;;
-            *) continue ;;
-        esac
+        [[ $status == *'"rejected_parameters":'* ]] || continue
+        rejected=$(list rejected_parameters <<<"$status")
         [ -z "$rejected" ] || refuse "a parameter didn't take effect on $pod; correct database.config:"$'\n'"$rejected"
     done
 }
 
 backup_check_passed() { # CHECK ANSWER
-    json "exit !grep { \$_->{check} eq '$1' && \$_->{ok} } @\$_" <<<"$2" 2>/dev/null || earlier_backup_check_passed "$@"
+    json "exit !grep { \$_->{check} eq '$1' && \$_->{ok} } @\$_" <<<"$2" 2>/dev/null
 }
 
 # A REST allowlist may shut the Jobs out. The open routes tell less.
@@ -91,11 +88,10 @@ old_ports_closed() {
     etcd_listens 0 2389 && etcd_listens 1 2389 && etcd_listens 2 2389 && ! has_old_ports
 }
 
-# One line for each finding of the verdict, which ends with its code if it has one. An agent before 0.4 has none.
+# One line for each finding of the verdict, which ends with its code if it has one.
 findings() { # POD
     request "$1" 30 'GET /verdict HTTP/1.0' |
-        json 'print "$_->{severity} $_->{check}: $_->{problem}. $_->{remedy}", $_->{code} ? " [$_->{code}]" : "", "\n" for @{$_->{findings}}' |
-        earlier_finding_codes
+        json 'print "$_->{severity} $_->{check}: $_->{problem}. $_->{remedy}", $_->{code} ? " [$_->{code}]" : "", "\n" for @{$_->{findings}}'
 }
 
 # Only findings that say that a value doesn't work. Others, such as a full disk, must not undo an upgrade that may be their repair.

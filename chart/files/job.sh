@@ -51,17 +51,23 @@ etcd_listens() { timeout 3 bash -c ': <"$0"' "/dev/tcp/$KUMKI_SCOPE-etcd-$1/$2" 
 etcd_is_open() { [[ $(http "$KUMKI_SCOPE-etcd-$1/2379" 3 'GET /version HTTP/1.0' 2>/dev/null) == *etcdserver* ]]; } # NUMBER
 has_old_ports() { [ "$JOB_OWN_ETCD" = true ] && { etcd_is_open 0 || etcd_is_open 1 || etcd_is_open 2; }; }
 follows_source() { [[ ${SETUP_DYNAMIC:-} == *'"standby_cluster":{'* ]]; }
-# A lost etcd server must not block a release. Older images lack the option, and never wait for etcd.
+# A lost etcd server must not block a release.
 await_health() {
-    local options=(--members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT")
-    [[ $(kumkictl wait --help) != *--ignore-etcd* ]] || options+=(--ignore-etcd)
-    kumkictl wait "${options[@]}" || refuse 'the cluster is unhealthy; see "kumkictl why"'
+    kumkictl wait --members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT" --ignore-etcd || refuse 'the cluster is unhealthy; see "kumkictl why"'
 }
 
 wanted_major() { echo "${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")}"; }
 
+check_version() {
+    local version
+    version=$(kumki --version)
+    [[ $version != *"kumki 0."[0-6].* ]] ||
+        refuse "image.tag: the image has $version, but this chart needs 0.7.0 or later; use the image of this chart's version"
+}
+
 check_image() {
     local major extension
+    check_version
     major=$(wanted_major)
     [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/reference/container-variables.md"
     for extension in $JOB_EXTENSIONS; do
@@ -73,20 +79,14 @@ check_image() {
     check_configuration
 }
 
-as_member() { KUMKI_CONFIGURATION=$JOB_MEMBER_CONFIGURATION KUMKI_REPLICATION_PASSWORD=unused kumki "$1" /etc/kumki/kumki.yml; } # OPTION
-
 # The agent only warns of an unknown key.
 check_configuration() {
     local unknown code=0
     [ "$JOB_MEMBER_CONFIGURATION" != '{}' ] || return 0
-    unknown=$(as_member --unknown-keys 2>/dev/null) || code=$?
-    case $code in
-        4) ;;
-        2) unknown=$(earlier_unknown_keys) ;;
-        # A Job lacks a member's volumes, so other complaints mean nothing.
-        *) return 0 ;;
-    esac
-    [ -z "$unknown" ] || refuse "correct the values configuration or cluster: unknown keys are ignored: ${unknown//$'\n'/, }"
+    unknown=$(KUMKI_CONFIGURATION=$JOB_MEMBER_CONFIGURATION KUMKI_REPLICATION_PASSWORD=unused \
+        kumki --unknown-keys /etc/kumki/kumki.yml 2>/dev/null) || code=$?
+    # A Job lacks a member's volumes, so other complaints mean nothing.
+    [ "$code" != 4 ] || refuse "correct the values configuration or cluster: unknown keys are ignored: ${unknown//$'\n'/, }"
 }
 
 # A server that doesn't answer passes, because the new image may be its repair.

@@ -28,8 +28,7 @@ read_passwords() {
 issue() { # NAME ARGUMENT...
     local said
     said=$(kumkictl certificates issue --directory "$keys" --cluster "$KUMKI_SCOPE" "$@" 2>&1) && return
-    [[ $(kumkictl certificates --help 2>&1) == *" issue "* ]] ||
-        refuse "the release needs a new $1.crt, but the image is too old to issue it; build the image from this chart's source, and name it in image.tag"
+    check_version
     refuse "can't issue $1.crt; check tls.extraNames. $said"
 }
 

@@ -48,10 +48,10 @@ TLS_RENEWAL: {{ $tls.renewal | default "" | toJson }}
 {{- $certificate := and (has $name (list "apply" "test")) (.Values.tls).existingSecret }}
 {{- /* The scripts are arguments, because the first Job runs before Helm updates any ConfigMap. */}}
 {{- $parts := dict
-  "prepare" "job earlier prepare"
+  "prepare" "job prepare"
   "keys" "job api gitops keys"
-  "apply" "job earlier api keys rotate effects apply setup finish"
-  "test" "job earlier effects test" }}
+  "apply" "job api keys rotate effects apply setup finish"
+  "test" "job effects test" }}
 {{- $script := "" }}
 {{- range get $parts $name | splitList " " }}
 {{- $script = print $script ($root.Files.Get (printf "files/%s.sh" .)) }}

@@ -35,12 +35,12 @@ class ContainerSuccessIT {
             psql() { command psql "$@" -h 127.0.0.1 -p "$PGPORT"; }
             setsid() { PGHOST=127.0.0.1 command setsid "$@"; }
             kumkictl() { "${kumkictl[@]}" "$@"; }
-            # Without the image's conventions, which would examine this machine's volumes. No fallback may hide a changed option.
+            # Without the image's conventions, which would examine this machine's volumes.
             kumki() {
+                if [ "$1" = --version ]; then "${kumki[@]}" "$1"; return; fi
                 cat ../packaging/image/kumki.yml - <<<"$KUMKI_CONFIGURATION" >"$HOME/kumki.yml"
-                [ "$1" = --unknown-keys ] &&
-                    env -u KUMKI_IMAGE_BIN_DIR KUMKI_NAME=job KUMKI_{RESTAPI,POSTGRESQL}_CONNECT_ADDRESS=192.0.2.1:1 \\
-                        "${kumki[@]}" "$1" "$HOME/kumki.yml"
+                env -u KUMKI_IMAGE_BIN_DIR KUMKI_NAME=job KUMKI_{RESTAPI,POSTGRESQL}_CONNECT_ADDRESS=192.0.2.1:1 \\
+                    "${kumki[@]}" "$1" "$HOME/kumki.yml"
             }
             """;
 

@@ -13,10 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * {@code effects.sh} decides by fields, whatever the texts say. The rows with real sentences are
- * the answers of agents before 0.5, which lack those fields.
- */
+/** {@code effects.sh} decides by fields, whatever the texts say. */
 @Tag("extra")
 class EffectsJobTest {
 
@@ -48,8 +45,6 @@ class EffectsJobTest {
                     """
                     10 | 'parameter_problems': ['a', 'b'], 'rejected_parameters': ['b']
                      0 | 'parameter_problems': ['postgresql parameter a'], 'rejected_parameters': []
-                    10 | 'parameter_problems': ['pg_hba: no rule', 'postgresql parameter a = 1 is left out']
-                    10 | 'parameter_problems': ['the server doesn`t start with a=1']
                      0 | 'parameter_problems': ['pg_hba: no rule admits the role kumki']
                     """)
     void onlyARejectedParameterFailsTheJob(int code, String fields) throws Exception {
@@ -68,9 +63,6 @@ class EffectsJobTest {
                     10 | primary | [{'check': 'repository', 'ok': true}, {'check': 'archive', 'ok': false, 'text': 'WAL reaches the repository'}]
                      0 | replica | [{'check': 'repository', 'ok': true}]
                     10 | replica | {'error': 'backups are off'}
-                     0 | primary | [{'ok': true, 'text': 'WAL reaches the repository'}]
-                    10 | primary | [{'ok': true, 'text': 'the repository can be read'}]
-                     0 | replica | [{'ok': true, 'text': 'the repository can be read'}]
                     """)
     void theLeaderMustArchiveAndAStandbyMustReadTheRepository(int code, String role, String answer)
             throws Exception {
@@ -110,7 +102,6 @@ class EffectsJobTest {
                      0 | 'code': 'pooler-hba-rules', 'problem': 'a'
                      0 | 'code': 'pooler-misfit', 'problem': 'a'
                     10 | 'problem': 'a'
-                     0 | 'problem': 'the pooler of shop-0: PgBouncer can`t check some pg_hba rules'
                     """)
     void onlyThePoolersProblemsWithRulesOrApplicationsPass(int code, String fields)
             throws Exception {

@@ -50,9 +50,9 @@ final class FakeMembers {
         static final Answer SUCCESS = new Answer(0, "");
         static final Answer FAILURE = new Answer(1, "");
 
-        /** Takes JSON with single quotes. A backtick stands for an apostrophe. */
+        /** Takes JSON with single quotes. */
         static Answer json(String body) {
-            return new Answer(200, body.replace('\'', '"').replace('`', '\''));
+            return new Answer(200, body.replace('\'', '"'));
         }
     }
 

@@ -32,7 +32,7 @@ class KeysJobTest {
             "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices/";
     private static final String NEW_NAMES = "tls.extraNames={db.example.test,192.0.2.7}";
     private static final String OLDER_IMAGE =
-            "kumkictl() { echo 'renew or replace-ca'; return 2; }";
+            "kumki() { echo kumki 0.6.0; }; kumkictl() { return 2; }";
 
     @TempDir Path home;
     private Release release;
@@ -147,7 +147,7 @@ class KeysJobTest {
         release.apply(names + 1).job("keys").define(OLDER_IMAGE).exits(0);
         assertThat(release.secret(KEYS)).isEqualTo(before);
         assertThat(release.apply(names + 2).job("keys").define(OLDER_IMAGE).exits(JobPod.REFUSED))
-                .contains("the image is too old", "image.tag");
+                .contains("the image has kumki 0.6.0", "image.tag");
         assertThat(release.secret(KEYS)).isEqualTo(before);
 
         release.job("keys").exits(0);

@@ -48,7 +48,10 @@ class PrepareJobTest {
 
     @Test
     void beforeTheInstallationItWaitsForNothing() throws Exception {
-        String log = release.job("prepare").define("kumkictl() { echo etcd >&2; }").exits(0);
+        String log =
+                release.job("prepare")
+                        .define("kumki() { echo kumki 0.7.0; }; kumkictl() { echo etcd >&2; }")
+                        .exits(0);
 
         assertThat(log).isEmpty();
     }
@@ -130,20 +133,27 @@ class PrepareJobTest {
     }
 
     @Test
-    void unknownKeysAreRefusedAlsoByAnImageBefore05() throws Exception {
+    void anImageBefore07IsRefused() throws Exception {
+        members.on("shop-1 GET /leader", PASSES);
+        members.on("kumki --version", new Answer(0, "kumki 0.6.0"));
+        assertThat(installed().exits(JobPod.REFUSED))
+                .contains("the image has kumki 0.6.0", "0.7.0 or later");
+
+        members.on("kumki --version", new Answer(0, "kumki 0.10.0"));
+        installed().exits(0);
+    }
+
+    @Test
+    void unknownKeysAreRefusedButOtherComplaintsAreNot() throws Exception {
         members.on("shop-1 GET /leader", PASSES);
         String option = "kumki --unknown-keys .*";
-        String refusal = "unknown keys are ignored: log.levl";
         members.on(option, new Answer(4, "log.levl"));
-        assertThat(configured().exits(JobPod.REFUSED)).contains(refusal);
+        assertThat(configured().exits(JobPod.REFUSED))
+                .contains("unknown keys are ignored: log.levl");
+
         members.on(option, new Answer(0, "a warning of the JVM"));
         configured().exits(0);
-
-        members.on(option, new Answer(2, ""));
-        members.on(
-                "kumki --dry-run .*", new Answer(0, refusal + "; check their spelling and place"));
-        assertThat(configured().exits(JobPod.REFUSED)).contains(refusal);
-        members.on("kumki --dry-run .*", new Answer(1, "a file is missing"));
+        members.on(option, new Answer(1, "a file is missing"));
         configured().exits(0);
     }
 
