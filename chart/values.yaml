@@ -115,9 +115,7 @@ service:
 etcd:
   # An existing etcd, as a list of HOST:PORT. Its login and TLS go into configuration.etcd3 or env.
   hosts: []
-  # The rest describes the chart's own etcd. Set this after the upgrade from a chart before 0.4, whose ports admit every client.
-  closeOldPorts: false
-  # The image needs bash, etcd and etcdctl.
+  # The rest describes the chart's own etcd. Its image needs bash, etcd and etcdctl.
   image:
     repository: kumki-tools
     tag: ""

@@ -80,14 +80,6 @@ check_wal_volume() { # POD
     [ "$used" != 0 ] || refuse "walPersistence: the data of $1 is older than its WAL volume, and doesn't use it; run \"kumkictl reinit\" while it is a standby"
 }
 
-old_ports_closed() {
-    if has_old_ports; then
-        echo "A server closes them only if the other two run at its start; run \"kubectl rollout restart statefulset/$KUMKI_SCOPE-etcd\"."
-        return 1
-    fi
-    etcd_listens 0 2389 && etcd_listens 1 2389 && etcd_listens 2 2389 && ! has_old_ports
-}
-
 # One line for each finding of the verdict, which ends with its code if it has one.
 findings() { # POD
     request "$1" 30 'GET /verdict HTTP/1.0' |
@@ -111,7 +103,6 @@ check_effects() {
         [ "$JOB_EXPORTER" = false ] || briefly await "the exporter of $pod can log in" exports_metrics "$pod"
     done
     check_backups
-    [[ $JOB_OWN_ETCD == false || $JOB_CLOSE_OLD_PORTS == false ]] || JOB_TIMEOUT=240 await "etcd's old ports are closed" old_ports_closed
     briefly await "the members' verdict has no objection" verdict_agrees
     findings "${pods[0]}"
 }

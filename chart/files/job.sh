@@ -47,9 +47,6 @@ setting() { # POD NAME DEFAULT: a number in the dynamic configuration
 }
 
 has_etcd() { [ -n "${KUMKI_ETCD3_HOSTS:-}" ]; }
-etcd_listens() { timeout 3 bash -c ': <"$0"' "/dev/tcp/$KUMKI_SCOPE-etcd-$1/$2" 2>/dev/null; } # NUMBER PORT
-etcd_is_open() { [[ $(http "$KUMKI_SCOPE-etcd-$1/2379" 3 'GET /version HTTP/1.0' 2>/dev/null) == *etcdserver* ]]; } # NUMBER
-has_old_ports() { [ "$JOB_OWN_ETCD" = true ] && { etcd_is_open 0 || etcd_is_open 1 || etcd_is_open 2; }; }
 follows_source() { [[ ${SETUP_DYNAMIC:-} == *'"standby_cluster":{'* ]]; }
 # A lost etcd server must not block a release.
 await_health() {

@@ -1,12 +1,4 @@
 # Runs before Helm changes any object. A broken cluster passes unless it would lose members, because the upgrade may be its repair.
-# The release may still be that of a chart before 0.4.
-[ -e "$keys/rest-password" ] || export KUMKI_SUPERUSER_PASSWORD_FILE=$passwords/agent-password KUMKI_RESTAPI_PASSWORD_FILE=$passwords/rest-password
-if has_old_ports && ! etcd_listens 0 2389; then
-    export KUMKI_ETCD3_HOSTS=${KUMKI_ETCD3_HOSTS//:2389/:2379}
-    unset KUMKI_ETCD3_{PROTOCOL,CACERT,CERT,KEY}
-    [[ $JOB_CLOSE_OLD_PORTS == false || -e $keys/etcd.crt ]] ||
-        refuse "etcd.closeOldPorts = true: the members still use the old ports; upgrade once without this value"
-fi
 check_image
 for pod in "${pods[@]}"; do
     check_data "$pod"
@@ -52,5 +44,5 @@ shrinks() {
 }
 
 # "kubectl apply" also runs this Job at the installation, before etcd has its certificate.
-[[ $JOB_OWN_ETCD == false || -e $keys/etcd.crt ]] || has_old_ports || exit 0
+[[ $JOB_OWN_ETCD == false || -e $keys/etcd.crt ]] || exit 0
 if has_etcd && ! one_that_stays /leader &>/dev/null && shrinks; then move_leadership; fi

@@ -25,7 +25,6 @@ EXTENSIONS: {{ include "kumki.allExtensions" . | quote }}
 EXPORTER: {{ not (empty (.Values.monitoring.exporter).enabled) }}
 WAL_VOLUME: {{ not (empty (.Values.walPersistence).size) }}
 OWN_ETCD: {{ not (or .Values.standalone .Values.etcd.hosts) }}
-CLOSE_OLD_PORTS: {{ not (empty .Values.etcd.closeOldPorts) }}
 NAMESPACE: {{ quote .Release.Namespace }}
 CHECKSUM: "@CHECKSUM@"
 BY_HELM: {{ not (empty (include "kumki.byHelm" .)) }}

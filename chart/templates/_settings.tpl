@@ -22,13 +22,6 @@
 {{ if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}
 {{- end }}
 
-{{/* Not empty if the release's etcd is from a chart before 0.4, and still admits every client. */}}
-{{- define "kumki.hasOldPorts" -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print (include "kumki.name" .) "-etcd") }}
-{{- if not (or $.Values.etcd.closeOldPorts $.Values.etcd.hosts (eq "closed" (dig "metadata" "annotations" "kumki.io/old-ports" "" .))) }}true{{ end }}
-{{- end }}
-{{- end }}
-
 {{/* Those of all databases. */}}
 {{- define "kumki.allExtensions" -}}
 {{ include "kumki.extensionNames" .Values.extensions.enabled }}

@@ -7,6 +7,10 @@
 {{- if not (has (.Values.edition | default "0.6" | toString) (list "0.5" "0.6")) }}
 {{- fail (printf "edition = %v: this chart has the editions 0.5 and 0.6; choose 0.6 for a new release" .Values.edition) }}
 {{- end }}
+{{- /* The schema admits removed values, because Helm brings a release's stored ones into each upgrade. */}}
+{{- if and .Release.IsInstall (not (kindIs "invalid" .Values.etcd.closeOldPorts)) }}
+{{- fail (printf "etcd.closeOldPorts = %v: this chart has no such value, because its etcd always requires a certificate; remove it" .Values.etcd.closeOldPorts) }}
+{{- end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" $name) }}
 {{- fail (printf "%s %s can't be part of a Service's name; begin with a letter, and use at most 45 letters, digits and hyphens" (empty .Values.fullnameOverride | ternary "the release's name" "fullnameOverride =") $name) }}
 {{- end }}
@@ -103,4 +107,8 @@
 {{- $before := $members | dig "metadata" "annotations" "kumki.io/store" $store }}
 {{- if ne $before $store }}
 {{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Move to another etcd\" in docs/tasks/machines.md" $before $store) }}
+{{- end }}
+{{- $etcd := lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-etcd") }}
+{{- if and $etcd (eq $store "its own etcd") (ne "closed" (dig "metadata" "annotations" "kumki.io/old-ports" "" $etcd)) }}
+{{- fail "this release's etcd admits every client on the ports 2379 and 2380; upgrade to the chart 0.7.0, then again with etcd.closeOldPorts=true, and then to this chart" }}
 {{- end }}

@@ -1,5 +1,5 @@
 # The steps that take one release through its life, with backups to a real S3 server. They run in this order, on the test's own cluster.
-life_steps=(last-release open-etcd new-chart rollback new-chart close-etcd lost-etcd certificate passwords major clone recover apply wrong-bucket openshift)
+life_steps=(last-release open-etcd close-etcd new-chart rollback new-chart lost-etcd certificate passwords major clone recover apply wrong-bucket openshift)
 
 start_s3() {
     local home=$CLUSTER_DIR/s3
@@ -22,10 +22,9 @@ namespace_with_bucket() {
 with_backups=(-f tools/test/kubernetes/backups.yml)
 
 secret() { field "secret/$1" ".data.${2//./\\.}" | base64 -d; } # NAME KEY
-doctor_says() { [[ $(ctl doctor 2>&1) == *"$1"* ]]; }
 processes() { kubectl get pods -l app.kubernetes.io/component=member -o 'jsonpath={.items[*].status.containerStatuses[*].containerID}'; }
 
-install_release() { # COMMIT HELM-ARGUMENT...
+unpack_chart() { # COMMIT
     local node tools
     git archive "--prefix=$1/" "$1" chart | tar -x -C "$work"
     # That chart may ask for etcd's image under its own version.
@@ -33,6 +32,10 @@ install_release() { # COMMIT HELM-ARGUMENT...
     for node in node1 node2 node3; do
         tools/test/kubernetes-cluster on "$node" ctr -n k8s.io images tag --force docker.io/library/{kumki-tools:kubernetes,"$tools"} >/dev/null
     done
+}
+
+install_release() { # COMMIT HELM-ARGUMENT...
+    unpack_chart "$1"
     helm install shop "$work/$1/chart" "${@:2}" --set "image.tag=$1,database.version=15,pgbouncer.enabled=true"
     create_tables
     start_writers
@@ -59,23 +62,30 @@ step_open_etcd() {
     ctl edit-config --force -s retry_timeout=9 >/dev/null
 }
 
-step_new_chart() {
-    helm upgrade shop ./chart --reuse-values --set image.tag=latest
-    expect "the list of images" "$(images_of shop)" "kumki:latest kumki-tools:latest"
-    [[ $(field role/shop-member .rules) != *claims* ]] || fail "the upgrade has needed a right that the earlier release didn't"
-    grep -q "WARNING: etcd's old ports" "$work/helm.log" || fail "Helm doesn't warn of the open etcd"
-    doctor_says closeOldPorts || fail "doctor doesn't warn of the open etcd"
-    expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" "0:2379 0:2380 1:2379 1:2380 2:2379 2:2380"
+# This chart refuses the open ports, and the chart 0.7.0 closes them.
+step_close_etcd() {
+    local values
+    refused "upgrade to the chart 0.7.0" image.tag=latest
+    unpack_chart 8f1bb2d8
+    for values in image.tag=8f1bb2d8 etcd.closeOldPorts=true; do
+        helm upgrade shop "$work/8f1bb2d8/chart" --reuse-values --set "$values"
+        kubectl rollout status statefulset/shop-etcd --timeout 2m >/dev/null
+    done
 }
 
-step_rollback() { helm rollback shop 1; }
+# The stored values include etcd.closeOldPorts.
+step_new_chart() {
+    helm upgrade shop ./chart --reuse-values --set image.tag=latest
+    kubectl rollout status statefulset/shop-etcd --timeout 2m >/dev/null
+    expect "the list of images" "$(images_of shop)" "kumki:latest kumki-tools:latest"
+    expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" ""
+    expect "a setting that only etcd has" "$(ctl show-config | grep retry_timeout)" "retry_timeout: 9"
+}
 
-step_close_etcd() {
-    upgrade --set etcd.closeOldPorts=true
+step_rollback() {
+    helm rollback shop
     kubectl rollout status statefulset/shop-etcd --timeout 2m >/dev/null
     expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" ""
-    ! doctor_says closeOldPorts || fail "doctor still warns of an open etcd"
-    expect "a setting that only etcd has" "$(ctl show-config | grep retry_timeout)" "retry_timeout: 9"
 }
 
 # Two of etcd's volumes, and the way out that the manual gives.

@@ -68,7 +68,7 @@ final class EtcdChecks {
                             .warning(
                                     "etcd also admits clients without TLS, at "
                                             + String.join(", ", health.unprotected()),
-                                    "Remove these URLs from etcd's settings. In the chart, set etcd.closeOldPorts=true.")
+                                    "Remove these URLs from etcd's settings.")
                             .openly("a setting of etcd needs attention"));
         }
         if (health.voters() < SAFE_VOTERS) {

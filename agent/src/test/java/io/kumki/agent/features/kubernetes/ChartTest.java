@@ -348,7 +348,7 @@ class ChartTest {
     void newerValuesMayBeMissing() throws Exception {
         JsonNode all =
                 Helm.render(
-                        "edition=null,jobs=null,openShift=null,growNewVolumes=null,etcd.podAnnotations=null,zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null,etcd.closeOldPorts=null");
+                        "edition=null,jobs=null,openShift=null,growNewVolumes=null,etcd.podAnnotations=null,zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null");
 
         assertThat(all).isEqualTo(Helm.render(""));
     }
@@ -410,6 +410,8 @@ class ChartTest {
                     cluster.synchronous_cross_site=prefer-remote  | prefer_remote
                     zones.readNode=true                           | readNode
                     edition=0.7                                   | edition = 0.7
+                    etcd.closeOldPorts=true                       | always requires a certificate; remove it
+                    etcd.closeOldPorts=false                      | always requires a certificate; remove it
                     enabled=false                                 | condition: kumki.enabled
                     fullnameOverride=A.b                          | fullnameOverride = A.b
                     service.primary.nodePort=30432                | set service.primary.type

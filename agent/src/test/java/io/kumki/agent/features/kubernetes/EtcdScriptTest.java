@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -48,10 +49,22 @@ class EtcdScriptTest {
         assertThat(start(home, etcd)).contains(" --" + FLAG + " ").doesNotContain("experimental");
     }
 
-    /** The volume has data, so the script contacts no other server. */
+    @Test
+    void dataThatIsForTheOpenPortsIsRefused(@TempDir Path home) throws Exception {
+        assertThat(run(home, "echo etcd runs", 1))
+                .contains("the chart 0.7.0", "etcd.closeOldPorts=true")
+                .doesNotContain("etcd runs");
+        assertThat(home.resolve("old-ports-closed")).doesNotExist();
+    }
+
     private static String start(Path home, String etcd) throws Exception {
-        Files.createDirectories(home.resolve("data/member/wal"));
         Files.createFile(home.resolve("old-ports-closed"));
+        return run(home, etcd, 0);
+    }
+
+    /** The volume has data, so the script contacts no other server. */
+    private static String run(Path home, String etcd, int code) throws Exception {
+        Files.createDirectories(home.resolve("data/member/wal"));
         Files.setPosixFilePermissions(
                 Files.writeString(home.resolve("etcd"), "#!/bin/bash\n" + etcd),
                 PosixFilePermissions.fromString("rwx------"));
@@ -66,11 +79,10 @@ class EtcdScriptTest {
                         Map.of(
                                 "PATH", home + ":/usr/bin:/bin",
                                 "POD", "shop-etcd-0",
-                                "NAMESPACE", "test",
-                                "CLOSE_OLD_PORTS", "false"));
+                                "NAMESPACE", "test"));
         Process bash = call.start();
         String output = new String(bash.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(bash.waitFor()).as(output).isZero();
+        assertThat(bash.waitFor()).as(output).isEqualTo(code);
         return output;
     }
 }

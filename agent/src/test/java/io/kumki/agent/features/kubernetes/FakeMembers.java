@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
@@ -124,11 +123,6 @@ final class FakeMembers {
                         .define(PROGRAMS);
         ports.forEach((pod, port) -> job.route(pod + ".shop-members/8008", port));
         return job;
-    }
-
-    /** The REST port of a pod, so that a test can give it another name too. */
-    int port(String pod) {
-        return Objects.requireNonNull(ports.get(pod));
     }
 
     private void serve(String pod, HttpServerRequest request) {

@@ -112,27 +112,6 @@ class PrepareJobTest {
     }
 
     @Test
-    void aChartBefore04IsReachedOnItsOldPortsWhichCannotCloseYet() throws Exception {
-        standbysStream();
-        release.store(Release.PASSWORDS, Map.of("rest-password", "old"));
-        members.on("shop-0 GET /version", Answer.json("{'etcdserver': '3.5.16'}"));
-        members.on(
-                SWITCHOVER,
-                call -> call.restPassword().equals("old") ? Answer.SUCCESS : Answer.FAILURE);
-        assertThat(withOldEtcd().with("JOB_CLOSE_OLD_PORTS", "true").exits(JobPod.REFUSED))
-                .contains("upgrade once without this value");
-
-        String log =
-                withOldEtcd()
-                        .define(
-                                "kumkictl() { echo \"${KUMKI_ETCD3_PROTOCOL:-http} $KUMKI_ETCD3_HOSTS\" >&2; ask_the_test kumkictl \"$@\"; }")
-                        .exits(0);
-
-        assertThat(log).contains("http shop-etcd-0.default.svc:2379,").doesNotContain(":2389");
-        assertThat(changes()).contains(SWITCHOVER);
-    }
-
-    @Test
     void anImageBefore07IsRefused() throws Exception {
         members.on("shop-1 GET /leader", PASSES);
         members.on("kumki --version", new Answer(0, "kumki 0.6.0"));
@@ -174,10 +153,6 @@ class PrepareJobTest {
     private JobPod installed() throws Exception {
         release.store(Release.KEYS, Map.of("etcd.crt", "unused", "rest-password", "unused"));
         return members.job("prepare");
-    }
-
-    private JobPod withOldEtcd() throws Exception {
-        return members.job("prepare").route("shop-etcd-0/2379", members.port("shop-0"));
     }
 
     private List<String> changes() {
