@@ -5,21 +5,19 @@ enabled: true
 # Replaces the release's name in all objects, the cluster's name and walg.path. It can't change after the installation.
 fullnameOverride: ""
 
-# The edition of the defaults, "0.5" or "0.6" (docs/reference/editions.md). It counts only at the installation. Empty means "0.6".
-# "helm template" can't read the release's record, so give it the same value each time. Without one, the tag, the IDs and growNewVolumes are as in 0.5.
-edition: ""
-
 # The number of members. Change it with "helm upgrade", which first moves the leadership to a pod that stays.
 replicas: 3
 # One server without etcd. "replicas", "etcd" and "cluster" don't apply.
 standalone: false
-# On OpenShift, the members get one more right, and the IDs 999 are left out of podSecurityContext. "helm template" and edition 0.5 need true.
+# On OpenShift, the members get one more right, and the IDs 999 are left out of podSecurityContext. "helm template" needs true.
 openShift: auto
+# Keeps those IDs on OpenShift. A release that already runs with them needs this, because its files have that owner.
+keepUserIds: false
 
 # compose/prepare builds this image and etcd's.
 image:
   repository: kumki
-  # Default: the chart's version. It is "latest" in edition 0.5.
+  # Default: the chart's version.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
@@ -87,8 +85,8 @@ walPersistence:
   size: ""
   storageClass: ""
 # A member with an empty volume starts only once that is as large as the other members' largest. It raises its claim itself.
-# "auto" is true from edition 0.6 on.
-growNewVolumes: auto
+# Set false if the account that runs Helm may not list and patch claims.
+growNewVolumes: true
 
 # For the clients of PostgreSQL and the pooler. By default, the chart issues a certificate that names the Services.
 tls:

@@ -65,10 +65,6 @@ SETUP_EXTENSIONS: {{ include "kumki.extensionNames" .Values.extensions.enabled |
 {{- range list "roles" "memberships" "databases" }}
 SETUP_{{ upper . }}: {{ include (print "kumki." .) $ | trim | quote }}
 {{- end }}
-{{- /* A guessed edition isn't passed on, because that cluster exists already. */}}
-{{- if and (eq (toString .Values.edition) "0.5") (eq (include "kumki.edition" .) "0.5") }}
-KUMKI_EDITION: "0.5"
-{{- end }}
 SETUP_OWNER: {{ quote .Values.database.user }}
 SETUP_OWNER_PASSWORD_FILE: /etc/passwords/user-password
 SETUP_POSTGRES_PASSWORD_FILE: /etc/passwords/postgres-password

@@ -1,10 +1,8 @@
 {{/* Kubernetes makes each new claim with the size of the installation, even if the other members' claims have grown since. */}}
 
-{{/* The account that upgrades a release from before 0.6 may have no rights to claims, and then can't grant any. */}}
+{{/* With --reuse-values, the value may be "auto", or missing. */}}
 {{- define "kumki.growsVolumes" -}}
-{{- $grows := .Values.growNewVolumes }}
-{{- if not (kindIs "bool" $grows) }}{{ $grows = not (include "kumki.keeps" (list . "volumes")) }}{{ end }}
-{{- if and $grows (not .Values.standalone) }}true{{ end }}
+{{ if not (or .Values.standalone (eq (toString .Values.growNewVolumes) "false")) }}true{{ end }}
 {{- end }}
 
 {{- define "kumki.claimNames" -}}

@@ -4,10 +4,10 @@
 {{- if eq (toString .Values.enabled) "false" }}
 {{- fail (printf "enabled = false: only a parent chart can leave this chart out; add \"condition: %s.enabled\" to its dependency" .Chart.Name) }}
 {{- end }}
-{{- if not (has (.Values.edition | default "0.6" | toString) (list "0.5" "0.6")) }}
-{{- fail (printf "edition = %v: this chart has the editions 0.5 and 0.6; choose 0.6 for a new release" .Values.edition) }}
-{{- end }}
 {{- /* The schema admits removed values, because Helm brings a release's stored ones into each upgrade. */}}
+{{- if and .Release.IsInstall (not (kindIs "invalid" .Values.edition)) }}
+{{- fail (printf "edition = %v: this chart has no editions, and every release gets the same defaults; remove it. On OpenShift, an existing release that runs with the IDs 999 needs keepUserIds=true" .Values.edition) }}
+{{- end }}
 {{- if and .Release.IsInstall (not (kindIs "invalid" .Values.etcd.closeOldPorts)) }}
 {{- fail (printf "etcd.closeOldPorts = %v: this chart has no such value, because its etcd always requires a certificate; remove it" .Values.etcd.closeOldPorts) }}
 {{- end }}
@@ -111,4 +111,15 @@
 {{- $etcd := lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-etcd") }}
 {{- if and $etcd (eq $store "its own etcd") (ne "closed" (dig "metadata" "annotations" "kumki.io/old-ports" "" $etcd)) }}
 {{- fail "this release's etcd admits every client on the ports 2379 and 2380; upgrade to the chart 0.7.0, then again with etcd.closeOldPorts=true, and then to this chart" }}
+{{- end }}
+{{- if and (include "kumki.onOpenShift" .) (not .Values.keepUserIds) }}
+{{- range $running := list (list $members .Values) (list $etcd .Values.etcd) }}
+{{- $used := dig "spec" "template" "spec" "securityContext" dict (first $running) }}
+{{- $wanted := (last $running).podSecurityContext | default dict }}
+{{- range $id := list "runAsUser" "runAsGroup" "fsGroup" }}
+{{- if and (eq (get $used $id | int) 999) (eq (get $wanted $id | int) 999) }}
+{{- fail (printf "keepUserIds = false: the files of %s have the owner 999, and OpenShift would start its pods as another user; set keepUserIds=true" (first $running).metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
 {{- end }}

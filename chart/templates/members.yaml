@@ -3,9 +3,6 @@ kind: StatefulSet
 metadata: {{- include "kumki.metadata" (list . "member" "") | nindent 2 }}
   annotations:
     kumki.io/store: {{ include "kumki.store" . }}
-    {{- if include "kumki.edition" . }}
-    {{- include "kumki.record" . | fromJson | toYaml | nindent 4 }}
-    {{- end }}
     {{- if ne .Chart.Name "kumki" }}
     kumki.io/alias: {{ quote .Chart.Name }}
     {{- end }}

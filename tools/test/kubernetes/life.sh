@@ -43,13 +43,12 @@ install_release() { # COMMIT HELM-ARGUMENT...
 
 step_last_release() {
     new_namespace
-    install_release "$(<tools/last-release)"
+    install_release "$(<tools/last-release)" --set edition=0.6
     # The new Jobs also work with the earlier image.
     upgrade --set database.config.work_mem=5MB
     expect work_mem "$(sql "$(leader)" 'SHOW work_mem')" 5MB
     upgrade --set image.tag=
     expect "the list of images" "$(images_of shop)" "kumki:$version kumki-tools:$version"
-    expect "the recorded edition" "$(field statefulset/shop '.metadata.annotations.kumki\.io/edition')" 0.6
     check_cluster
     helm rollback shop 1
 }
@@ -230,9 +229,11 @@ step_openshift() {
     kubectl delete -f "$rules" >/dev/null
     kubectl delete namespace "$namespace" >/dev/null
     namespace=$source
-    expect "the list of a deployed release's users" "$(users_on_openshift | sort -u)" '"runAsUser":999'
+    ! users_on_openshift false 2>"$work/refusal" || fail "a deployed release would lose its user"
+    grep -q "set keepUserIds=true" "$work/refusal" || fail "Helm doesn't name the remedy: $(<"$work/refusal")"
+    expect "the list of a deployed release's users" "$(users_on_openshift true | sort -u)" '"runAsUser":999'
 }
-users_on_openshift() {
-    "${inside[@]}" "$helm_bin" --kubeconfig "$KUBECONFIG" -n "$namespace" template shop ./chart --dry-run=server --take-ownership --set openShift=true |
+users_on_openshift() { # KEEP-USER-IDS
+    "${inside[@]}" "$helm_bin" --kubeconfig "$KUBECONFIG" -n "$namespace" template shop ./chart --dry-run=server --take-ownership --set "openShift=true,keepUserIds=$1" |
         grep -oP '"runAsUser":\d+'
 }

@@ -9,7 +9,7 @@ step_install() {
     local zones=()
     [ "$own" = no ] || zones=(--set 'zones.readNodes=true,zones.requireSpread=true')
     new_namespace
-    helm install shop ./chart --set edition=0.6 "${images[@]}" "${zones[@]}"
+    helm install shop ./chart "${images[@]}" "${zones[@]}"
     helm test shop
     [ "$own" = no ] || check_zones
     [ "$own" = no ] || expect "the list of images" "$(images_of shop)" "kumki:$version kumki-tools:$version"

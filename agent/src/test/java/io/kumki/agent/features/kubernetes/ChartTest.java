@@ -25,7 +25,7 @@ class ChartTest {
     private static final String MEMBERS = "/StatefulSet/shop/spec/template";
     private static final String ETCD = "/StatefulSet/shop-etcd/spec/template";
     private static final String OPTIONS =
-            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,monitoring.exporter.enabled=true,database.version=17,zones.readNodes=true,growNewVolumes=true,"
+            "pgbouncer.enabled=true,postgrest.enabled=true,monitoring.podMonitor=true,monitoring.exporter.enabled=true,database.version=17,zones.readNodes=true,"
                     + "walg.enabled=true,walg.s3.bucket=safe,walg.s3.endpoint=s3.invalid,walg.existingSecret=keys,walg.caSecret=ca,walg.options.repo1-bundle=true";
 
     @Test
@@ -115,12 +115,12 @@ class ChartTest {
     void onlyOpenShiftGetsItsRightAndAssignsTheUser() throws Exception {
         String right = "endpointslices/restricted";
 
-        assertThat(onOpenShift(OPTIONS + ",openShift=true"))
+        assertThat(onOpenShift(OPTIONS))
                 .contains(right, "privkey.pem")
                 .doesNotContain("runAsUser", "runAsGroup", "\"fsGroup\"");
         assertThat(onOpenShift("openShift=true,podSecurityContext.runAsUser=1000650000"))
                 .contains("\"runAsUser\":1000650000");
-        assertThat(onOpenShift("")).contains(right, "\"runAsUser\":999");
+        assertThat(onOpenShift("keepUserIds=true")).contains(right, "\"runAsUser\":999");
         assertThat(onOpenShift("openShift=false"))
                 .contains("\"runAsUser\":999")
                 .doesNotContain(right);
@@ -128,14 +128,20 @@ class ChartTest {
     }
 
     @Test
-    void withoutAViewOfTheClusterTheTagOfEarlierChartsStays() throws Exception {
+    void theImagesHaveTheChartsVersion() throws Exception {
+        String version =
+                Files.readString(Path.of(Helm.CHART, "Chart.yaml"))
+                        .replaceFirst("(?s).*\nappVersion: (\\S+).*", "$1");
+
         assertThat(Helm.render("").findValuesAsText("image"))
-                .containsOnly("kumki:latest", "kumki-tools:latest");
+                .containsOnly("kumki:" + version, "kumki-tools:" + version);
     }
 
     @Test
-    void withoutAViewOfTheClusterTheInstallerNeedsNoNewRight() throws Exception {
-        assertThat(Helm.render("").toString())
+    void newVolumesGrowUnlessThatIsTurnedOff() throws Exception {
+        assertThat(Helm.render("").toString()).contains("persistentvolumeclaims", "grow-volumes");
+        assertThat(Helm.render("growNewVolumes=auto")).isEqualTo(Helm.render(""));
+        assertThat(Helm.render("growNewVolumes=false").toString())
                 .doesNotContain("persistentvolumeclaims", "initContainers");
     }
 
@@ -348,7 +354,7 @@ class ChartTest {
     void newerValuesMayBeMissing() throws Exception {
         JsonNode all =
                 Helm.render(
-                        "edition=null,jobs=null,openShift=null,growNewVolumes=null,etcd.podAnnotations=null,zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null");
+                        "keepUserIds=null,jobs=null,openShift=null,growNewVolumes=null,etcd.podAnnotations=null,zones=null,tls=null,walPersistence=null,monitoring.exporter=null,database.roles=null,database.databases=null,database.passwordRotation=null");
 
         assertThat(all).isEqualTo(Helm.render(""));
     }
@@ -409,7 +415,7 @@ class ChartTest {
                     database.pasword=x                            | pasword
                     cluster.synchronous_cross_site=prefer-remote  | prefer_remote
                     zones.readNode=true                           | readNode
-                    edition=0.7                                   | edition = 0.7
+                    edition=0.6                                   | has no editions
                     etcd.closeOldPorts=true                       | always requires a certificate; remove it
                     etcd.closeOldPorts=false                      | always requires a certificate; remove it
                     enabled=false                                 | condition: kumki.enabled

@@ -1,5 +1,7 @@
 package io.kumki.agent.features.kubernetes;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import io.vertx.core.Vertx;
@@ -52,16 +54,16 @@ final class FakeCluster implements AutoCloseable {
                                 .formatted(port));
     }
 
-    /** The objects that an installation or an upgrade would apply. */
+    /** The objects that an installation would apply, or an upgrade after {@link #deploy}. */
     JsonNode render(String chart, String values) throws IOException, InterruptedException {
-        return Helm.objects(arguments("template", chart, values));
+        return Helm.objects(arguments(chart, values));
     }
 
-    /** What Helm prints after an installation or an upgrade. */
-    String notes(String values) throws IOException, InterruptedException {
-        return Helm.run(arguments("install", Helm.CHART, values))
-                .output()
-                .replaceFirst("(?s).*\nNOTES:", "");
+    /** Why this chart refuses an installation or an upgrade. */
+    String refusal(String values) throws IOException, InterruptedException {
+        Helm.Result result = Helm.run(arguments(Helm.CHART, values));
+        assertThat(result.code()).as(result.output()).isEqualTo(1);
+        return result.output();
     }
 
     void becomeOpenShift() {
@@ -72,13 +74,14 @@ final class FakeCluster implements AutoCloseable {
         statefulSets = objects.required("StatefulSet");
     }
 
-    private String[] arguments(String command, String chart, String values) {
+    private String[] arguments(String chart, String values) {
         return new String[] {
-            command,
+            "template",
             "shop",
             chart,
             "--set=" + values,
             "--kubeconfig=" + kubeconfig,
+            "--is-upgrade=" + !statefulSets.isMissingNode(),
             "--dry-run=server",
             "--take-ownership",
             "--disable-openapi-validation",

@@ -9,8 +9,10 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
@@ -49,9 +51,7 @@ final class Helm {
         return objects("template", "shop", CHART, "--set", values, "--set-file", files);
     }
 
-    /**
-     * Unpacks the chart and the manual's page of an earlier release, and returns the chart's path.
-     */
+    /** Unpacks the chart and the manual of an earlier release, and returns the chart's path. */
     static String chartOf(String commit, Path directory) throws IOException, InterruptedException {
         Path checkout = Files.createDirectories(directory.resolve(commit));
         Process git =
@@ -60,7 +60,7 @@ final class Helm {
                                 "-o",
                                 "pipefail",
                                 "-c",
-                                "git -C .. archive $0 chart docs/start/kubernetes.md | tar -x -C \"$1\"",
+                                "git -C .. archive $0 chart docs | tar -x -C \"$1\"",
                                 commit,
                                 checkout.toString())
                         .redirectErrorStream(true)
@@ -68,6 +68,22 @@ final class Helm {
         String output = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(git.waitFor()).as(output).isZero();
         return checkout.resolve("chart").toString();
+    }
+
+    /** Copies the chart with another chart's {@code values.yaml}, and returns the copy's path. */
+    static String withDefaultsOf(String other, Path directory) throws IOException {
+        Path source = Path.of(CHART);
+        Path copy = directory.resolve("with-other-defaults");
+        try (Stream<Path> files = Files.walk(source)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, copy.resolve(source.relativize(file)));
+            }
+        }
+        Files.copy(
+                Path.of(other, "values.yaml"),
+                copy.resolve("values.yaml"),
+                StandardCopyOption.REPLACE_EXISTING);
+        return copy.toString();
     }
 
     /** What a command renders, in the form of {@link #render}. */
