@@ -132,12 +132,13 @@ etcd:
   podAnnotations: {}
   priorityClassName: ""
 
-# With transaction pooling, some frameworks lose commits or settings without an error. Read docs/tasks/pooler.md first.
+# An empty value leaves the choice to the agent (docs/reference/settings.md).
 pgbouncer:
   enabled: false
-  poolMode: transaction
-  maxClientConn: 1000
-  defaultPoolSize: 20
+  # Default: "session". With "transaction", some frameworks lose commits or settings without an error. Read docs/tasks/pooler.md first.
+  poolMode: ""
+  maxClientConn: ""
+  defaultPoolSize: ""
 
 postgrest:
   enabled: false

@@ -129,9 +129,15 @@ endpoint_slices:
 pgbouncer:
   enabled: true
   listen: "{{ $any }}:6432"
-  pool_mode: {{ .Values.pgbouncer.poolMode }}
-  max_client_conn: {{ int .Values.pgbouncer.maxClientConn }}
-  default_pool_size: {{ int .Values.pgbouncer.defaultPoolSize }}
+  {{- with .Values.pgbouncer.poolMode }}
+  pool_mode: {{ . }}
+  {{- end }}
+  {{- with .Values.pgbouncer.maxClientConn }}
+  max_client_conn: {{ int . }}
+  {{- end }}
+  {{- with .Values.pgbouncer.defaultPoolSize }}
+  default_pool_size: {{ int . }}
+  {{- end }}
 {{- end }}
 {{- end }}
 

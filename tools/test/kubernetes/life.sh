@@ -1,5 +1,5 @@
 # The steps that take one release through its life, with backups to a real S3 server. They run in this order, on the test's own cluster.
-life_steps=(last-release open-etcd close-etcd new-chart rollback new-chart lost-etcd certificate passwords major clone recover apply wrong-bucket openshift)
+life_steps=(last-release open-etcd close-etcd new-chart rollback new-chart new-defaults lost-etcd certificate passwords major clone recover apply wrong-bucket openshift)
 
 start_s3() {
     local home=$CLUSTER_DIR/s3
@@ -79,6 +79,12 @@ step_new_chart() {
     expect "the list of images" "$(images_of shop)" "kumki:latest kumki-tools:latest"
     expect "the list of etcd's ports that answer a stranger" "$(open_etcd_ports)" ""
     expect "a setting that only etcd has" "$(ctl show-config | grep retry_timeout)" "retry_timeout: 9"
+}
+
+# Without --reuse-values, the earlier charts' defaults end, which replaces the pods.
+step_new_defaults() {
+    upgrade
+    expect "the list of images" "$(images_of shop)" "kumki:latest kumki-tools:$version"
 }
 
 step_rollback() {

@@ -71,7 +71,8 @@ expects_fast_failover() { rest "$(leader)" /patroni | jq -e '.estimated_seconds.
 step_options() {
     local place
     new_certificate
-    upgrade --set 'pgbouncer.enabled=true,extensions.enabled=pgvector\,pgaudit\,pg_cron,database.config.statement_timeout=1h' \
+    upgrade --set pgbouncer.enabled=true,pgbouncer.poolMode=transaction \
+        --set 'extensions.enabled=pgvector\,pgaudit\,pg_cron,database.config.statement_timeout=1h' \
         --set 'monitoring.exporter.enabled=true,tls.required=true,tls.existingSecret=own-tls' \
         --set 'database.roles.daily_report.memberOf={pg_read_all_data},database.databases.reports.owner=daily_report'
     helm test shop

@@ -179,6 +179,20 @@ class ChartTest {
     }
 
     @Test
+    void thePoolerGetsOnlyTheSettingsThatAreNamed() throws Exception {
+        String named =
+                ",pgbouncer.poolMode=transaction,pgbouncer.maxClientConn=500,pgbouncer.defaultPoolSize=9";
+
+        assertThat(variables(Helm.render(OPTIONS), MEMBERS).get("KUMKI_CONFIGURATION"))
+                .contains("\"pgbouncer\":{\"enabled\":true,\"listen\":\"0.0.0.0:6432\"}");
+        assertThat(variables(Helm.render(OPTIONS + named), MEMBERS).get("KUMKI_CONFIGURATION"))
+                .contains(
+                        "\"pool_mode\":\"transaction\"",
+                        "\"max_client_conn\":500",
+                        "\"default_pool_size\":9");
+    }
+
+    @Test
     void parametersPasswordsAndTheNumberOfMembersReplaceNoPod() throws Exception {
         JsonNode all =
                 Helm.render(
