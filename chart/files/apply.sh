@@ -5,10 +5,12 @@ for pod in "${pods[@]}"; do
     await "$pod runs with the new pod template" shows "$pod" /patroni "\"$JOB_TEMPLATE\""
 done
 
+cluster_exists() { [[ $(dynamic_configuration "${pods[0]}") == *'"ttl"'* ]]; }
+
 # It doesn't wait for a healthy cluster first, because the new parameters may be the repair.
 configure() {
     local said
-    await "the cluster exists" shows "${pods[0]}" /config '"ttl"'
+    await "the cluster exists" cluster_exists
     said=$(kumkictl edit-config --force --apply - -s "postgresql.parameters=$JOB_PARAMETERS" <<<"$SETUP_DYNAMIC")
     echo "$said"
     # Members apply a change within one loop iteration, and only then report a pending restart. A change shows as a unified diff.

@@ -34,15 +34,14 @@ request() { http "$1.$KUMKI_SCOPE-members/8008" "${@:2}"; } # POD SECONDS LINE..
 get() { request "$1" 3 "GET $2 HTTP/1.0"; } # POD PATH
 shows() { [[ $(get "$1" "$2") == *"$3"* ]]; } # POD PATH TEXT
 passes() { [[ $(get "$1" "$2") == HTTP/1.?" 200"* ]]; } # POD PATH
-post() { # POD PATH
-    local login
-    login=$(printf %s "$KUMKI_RESTAPI_USERNAME:$(<"$KUMKI_RESTAPI_PASSWORD_FILE")" | base64 -w0)
-    request "$1" 120 "POST $2 HTTP/1.0" "Authorization: Basic $login" 'Content-Length: 0'
-}
+login() { echo "Authorization: Basic $(printf %s "$KUMKI_RESTAPI_USERNAME:$(<"$KUMKI_RESTAPI_PASSWORD_FILE")" | base64 -w0)"; }
+post() { request "$1" 120 "POST $2 HTTP/1.0" "$(login)" 'Content-Length: 0'; } # POD PATH
+# Without the password, a member hides some values.
+dynamic_configuration() { request "$1" 3 'GET /config HTTP/1.0' "$(login)"; } # POD
 
 setting() { # POD NAME DEFAULT: a number in the dynamic configuration
     local config
-    config=$(get "$1" /config) || return
+    config=$(dynamic_configuration "$1") || return
     if [[ $config =~ \"$2\":\ *\"?([0-9]+) ]]; then echo "${BASH_REMATCH[1]}"; else echo "$3"; fi
 }
 

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -134,6 +135,22 @@ class RotationJobTest {
         members.job("apply").exits(0);
 
         passwords.assertRotated();
+    }
+
+    @Test
+    void theJobReadsTheConfigurationWithThePassword() throws Exception {
+        install(TWO_MEMBERS, 2);
+        List<String> sent = new CopyOnWriteArrayList<>();
+        members.on(
+                ".* GET /config",
+                call -> {
+                    sent.add(call.restPassword());
+                    return Answer.json("{'ttl': 30}");
+                });
+
+        members.job("apply").exits(0);
+
+        assertThat(sent).containsOnly(release.secret(KEYS).get("rest-password"));
     }
 
     @Test
