@@ -123,3 +123,9 @@
 {{- end }}
 {{- end }}
 {{- end }}
+{{- /* Without the key keepUserIds, the defaults are an earlier chart's, so the user may never have named this mode. */}}
+{{- if and .Release.IsUpgrade .Values.pgbouncer.enabled (eq (toString .Values.pgbouncer.poolMode) "transaction") (not (hasKey .Values "keepUserIds")) }}
+{{- if not (lookup "v1" "Service" .Release.Namespace (print $name "-pooler")) }}
+{{- fail "pgbouncer.poolMode = transaction: --reuse-values may have taken this from an earlier chart, and some frameworks lose commits in this mode; upgrade with --reset-then-reuse-values" }}
+{{- end }}
+{{- end }}

@@ -124,13 +124,28 @@ class ChartUpgradeTest {
     }
 
     @Test
+    void aNewPoolerDoesNotInheritTransactionModeFromAnEarlierChart() throws Exception {
+        String old = Helm.chartOf(RELEASE_0_7, home);
+        cluster.deploy(cluster.render(old, ""));
+
+        assertThat(cluster.refusal(Helm.withDefaultsOf(old, home), "pgbouncer.enabled=true"))
+                .contains("upgrade with --reset-then-reuse-values");
+        assertThat(
+                        cluster.render(
+                                        Helm.CHART,
+                                        "pgbouncer.enabled=true,pgbouncer.poolMode=transaction")
+                                .toString())
+                .contains("pool_mode");
+    }
+
+    @Test
     void anEtcdWithOpenPortsIsRefusedUntilTheChart07HasClosedThem() throws Exception {
         String remedy = "upgrade to the chart 0.7.0, then again with etcd.closeOldPorts=true";
         String closing = Helm.chartOf(RELEASE_0_7, home);
         cluster.deploy(cluster.render(Helm.chartOf("da39bce4", home), ""));
-        assertThat(cluster.refusal("")).contains(remedy);
+        assertThat(cluster.refusal(Helm.CHART, "")).contains(remedy);
         cluster.deploy(cluster.render(closing, ""));
-        assertThat(cluster.refusal("etcd.closeOldPorts=true")).contains(remedy);
+        assertThat(cluster.refusal(Helm.CHART, "etcd.closeOldPorts=true")).contains(remedy);
 
         cluster.deploy(cluster.render(closing, "etcd.closeOldPorts=true"));
 
@@ -147,7 +162,7 @@ class ChartUpgradeTest {
         cluster.becomeOpenShift();
         cluster.deploy(cluster.render(Helm.chartOf(release, home), values));
 
-        assertThat(cluster.refusal(values)).contains("set keepUserIds=true");
+        assertThat(cluster.refusal(Helm.CHART, values)).contains("set keepUserIds=true");
         assertThat(cluster.render(Helm.CHART, values + ",keepUserIds=true").toString())
                 .contains("\"runAsUser\":999", "endpointslices/restricted");
     }

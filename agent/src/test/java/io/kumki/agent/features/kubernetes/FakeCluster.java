@@ -59,9 +59,9 @@ final class FakeCluster implements AutoCloseable {
         return Helm.objects(arguments(chart, values));
     }
 
-    /** Why this chart refuses an installation or an upgrade. */
-    String refusal(String values) throws IOException, InterruptedException {
-        Helm.Result result = Helm.run(arguments(Helm.CHART, values));
+    /** Why a chart refuses an installation or an upgrade. */
+    String refusal(String chart, String values) throws IOException, InterruptedException {
+        Helm.Result result = Helm.run(arguments(chart, values));
         assertThat(result.code()).as(result.output()).isEqualTo(1);
         return result.output();
     }
