@@ -88,7 +88,7 @@ walPersistence:
 # Set false if the account that runs Helm may not list and patch claims.
 growNewVolumes: true
 
-# For the clients of PostgreSQL and the pooler. By default, the chart issues a certificate that names the Services.
+# For the clients of PostgreSQL, the pooler and the REST API. By default, the chart issues a certificate that names the Services.
 tls:
   # Refuses clients without TLS.
   required: false
@@ -98,6 +98,8 @@ tls:
   extraNames: []
   # Change this text to get a new key and certificate from the same CA.
   renewal: ""
+  # The REST API uses the chart's certificate, also with existingSecret. False sends its password unencrypted.
+  rest: true
 
 service:
   type: ClusterIP

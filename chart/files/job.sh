@@ -30,7 +30,20 @@ holds() { [[ -e $1 && $(<"$1") == "$2" ]]; } # FILE TEXT
 http() { # HOST/PORT SECONDS LINE...
     printf '%s\r\n' "${@:3}" '' | timeout "$2" bash -c 'exec 3<>"$0" && cat >&3 && cat <&3' "/dev/tcp/$1"
 }
-request() { http "$1.$KUMKI_SCOPE-members/8008" "${@:2}"; } # POD SECONDS LINE...
+
+# The same over TLS. All members have the chart's one certificate, which names the primary's Service.
+https() { # HOST:PORT SECONDS LINE...
+    local answer
+    # OpenSSL may take the closed connection for an error, so only the answer counts.
+    answer=$(printf '%s\r\n' "${@:3}" '' | timeout "$2" openssl s_client -quiet -verify_quiet -verify_return_error \
+        -CAfile "$keys/ca.crt" -verify_hostname "$KUMKI_SCOPE-primary" -connect "$1" 2>/tmp/https.error) || true
+    [ -n "$answer" ] || { echo "$1 gives no answer over TLS. $(</tmp/https.error)" >&2 && return 1; }
+    printf '%s\n' "$answer"
+}
+
+plain_request() { http "$1.$KUMKI_SCOPE-members/8008" "${@:2}"; } # POD SECONDS LINE...
+tls_request() { https "$1.$KUMKI_SCOPE-members:8008" "${@:2}"; } # POD SECONDS LINE...
+request() { if [ "$JOB_REST_TLS" = true ]; then tls_request "$@"; else plain_request "$@"; fi; } # POD SECONDS LINE...
 get() { request "$1" 3 "GET $2 HTTP/1.0"; } # POD PATH
 shows() { [[ $(get "$1" "$2") == *"$3"* ]]; } # POD PATH TEXT
 passes() { [[ $(get "$1" "$2") == HTTP/1.?" 200"* ]]; } # POD PATH

@@ -1,4 +1,8 @@
 # Runs before Helm changes any object. A broken cluster passes unless it would lose members, because the upgrade may be its repair.
+
+# The pods still have their earlier values, so each may lack TLS. Then it gets only the request's first line, and never the password.
+request() { tls_request "$@" 2>/dev/null || plain_request "${@:1:3}"; } # POD SECONDS LINE...
+
 check_image
 for pod in "${pods[@]}"; do
     check_data "$pod"

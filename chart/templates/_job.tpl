@@ -12,7 +12,8 @@
 {{- $_ := merge $configuration (dict "bootstrap" (dict "dcs" .)) }}
 {{- end }}
 {{- $owner := dict "apiVersion" "v1" "kind" "Service" "name" "@SERVICE@" "uid" "" -}}
-CONFIGURATION: {{ pick .Values.configuration "etcd3" "ctl" | toJson }}
+CONFIGURATION: {{ mergeOverwrite (include "kumki.ctl" . | fromYaml) (pick .Values.configuration "etcd3" "ctl") | toJson }}
+REST_TLS: {{ not (empty (include "kumki.restHasTls" .)) }}
 MEMBER_CONFIGURATION: {{ toJson $configuration | quote }}
 PARAMETERS: {{ include "kumki.parameters" . | quote }}
 REPLICAS: {{ include "kumki.replicas" . }}

@@ -7,6 +7,7 @@
 {{- define "kumki.member" -}}
 {{- $member := list . "member" }}
 {{- $certificate := include "kumki.certificate" . | fromYaml }}
+{{- $scheme := include "kumki.restHasTls" . | empty | ternary "HTTP" "HTTPS" }}
 {{- $backups := .Values.walg.enabled | ternary .Values.walg dict -}}
 metadata: {{- include "kumki.podMetadata" $member | nindent 2 }}
 spec:
@@ -103,17 +104,17 @@ spec:
         {{- end }}
       {{- /* Not /health, which would end a long base backup. The liveness probe allows two ttl. */}}
       startupProbe:
-        httpGet: {path: /liveness, port: rest}
+        httpGet: {path: /liveness, port: rest, scheme: {{ $scheme }}}
         periodSeconds: 2
         timeoutSeconds: 2
         failureThreshold: 300
       livenessProbe:
-        httpGet: {path: /liveness, port: rest}
+        httpGet: {path: /liveness, port: rest, scheme: {{ $scheme }}}
         periodSeconds: 10
         timeoutSeconds: 5
         failureThreshold: {{ div (default 30 .Values.cluster.ttl) 5 | add1 | max 7 }}
       readinessProbe:
-        httpGet: {path: /readiness, port: rest}
+        httpGet: {path: /readiness, port: rest, scheme: {{ $scheme }}}
         periodSeconds: 2
         timeoutSeconds: 2
       volumeMounts:
@@ -165,7 +166,8 @@ spec:
     {{- end }}
     - name: kumki-keys
       secret: {{ include "kumki.someKeys" (list (include "kumki.keys" .) "etcd-ca.crt" "etcd.crt" "etcd.key"
-        "agent-password" "agent-next-password" "replication-password" "replication-next-password" "rest-password") }}
+        "agent-password" "agent-next-password" "replication-password" "replication-next-password" "rest-password"
+        "ca.crt" "server.crt" "server.key") }}
     {{- with $certificate.secret }}
     - {name: kumki-tls, secret: {{ toJson . }}}
     {{- end }}

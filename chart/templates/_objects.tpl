@@ -26,7 +26,8 @@ labels: {{ include "kumki.selector" . }}
 {{- fail (printf "podLabels: %s = %s: the chart finds its pods by this label; remove it" $key $value) }}
 {{- end }}
 {{- end }}
-{{- $annotations := eq (last .) "member" | ternary (dict "kubectl.kubernetes.io/default-container" "kumki") dict -}}
+{{- $scheme := include "kumki.restHasTls" (first .) | empty | ternary "http" "https" }}
+{{- $annotations := eq (last .) "member" | ternary (dict "kubectl.kubernetes.io/default-container" "kumki" "kumki.io/rest-scheme" $scheme) dict -}}
 labels: {{ merge $selector (default dict $own.podLabels) | toJson }}
 {{- with mergeOverwrite $annotations (default dict $own.podAnnotations) }}
 annotations: {{ toJson . }}

@@ -101,6 +101,20 @@ SETUP_DYNAMIC: {{ mergeOverwrite (deepCopy .Values.cluster) $parameters | toJson
 - {name: KUMKI_RESTAPI_PASSWORD_FILE, value: /etc/kumki-keys/rest-password}
 {{- end }}
 
+{{/* With --reuse-values, the value may be missing. */}}
+{{- define "kumki.restHasTls" -}}
+{{ if ne (toString (.Values.tls).rest) "false" }}true{{ end }}
+{{- end }}
+
+{{/*
+How the agent and kumkictl verify a member. Members publish their pods' addresses, which no certificate can name.
+Together with a certfile, "insecure" skips only the check of that name, and the chart's CA must still have signed the certificate.
+It is also set without tls.rest, because the pods change one by one.
+*/}}
+{{- define "kumki.ctl" -}}
+ctl: {cacert: /etc/kumki-keys/ca.crt, certfile: /etc/kumki-keys/server.crt, keyfile: /etc/kumki-keys/server.key, insecure: true}
+{{- end }}
+
 {{/* Takes the root and the name of a variable with an IP address. */}}
 {{- define "kumki.host" -}}
 {{ printf (eq (first .).Values.service.ipFamily "IPv6" | ternary "[$(%s)]" "$(%s)") (last .) }}
@@ -111,7 +125,14 @@ SETUP_DYNAMIC: {{ mergeOverwrite (deepCopy .Values.cluster) $parameters | toJson
 {{- $host := include "kumki.host" (list . "POD_IP") }}
 {{- $ipv6 := eq .Values.service.ipFamily "IPv6" }}
 {{- $any := $ipv6 | ternary "[::]" "0.0.0.0" -}}
-restapi: {listen: "{{ $any }}:8008", connect_address: "{{ $host }}:8008"}
+restapi:
+  listen: "{{ $any }}:8008"
+  connect_address: "{{ $host }}:8008"
+  {{- if include "kumki.restHasTls" . }}
+  certfile: /etc/kumki-keys/server.crt
+  keyfile: /etc/kumki-keys/server.key
+  {{- end }}
+{{ include "kumki.ctl" . }}
 postgresql: {listen: "{{ $ipv6 | ternary "*" $any }}:5432", connect_address: "{{ $host }}:5432"}
 tags: {template: "@TEMPLATE@"}
 {{- if not .Values.standalone }}

@@ -61,8 +61,14 @@
 {{- if or (dig "postgresql" "parameters" "" .Values.cluster) (dig "bootstrap" "dcs" "" .Values.configuration) }}
 {{- fail "the chart sets cluster.postgresql.parameters and configuration.bootstrap.dcs itself; use database.config and cluster" }}
 {{- end }}
-{{- if dig "restapi" "certfile" "" .Values.configuration }}
-{{- fail "configuration.restapi.certfile: the chart's probes and Jobs use the REST API without TLS; remove it" }}
+{{- range $key := list "certfile" "keyfile" }}
+{{- if dig "restapi" $key "" $.Values.configuration }}
+{{- fail (printf "configuration.restapi.%s: the members and Jobs verify the REST API with the chart's own CA; remove it" $key) }}
+{{- end }}
+{{- end }}
+{{- $verifyClient := dig "restapi" "verify_client" "" .Values.configuration | default "none" | toString }}
+{{- if ne $verifyClient "none" }}
+{{- fail (printf "configuration.restapi.verify_client = %s: the chart's probes and Jobs have no client certificate; remove it" $verifyClient) }}
 {{- end }}
 {{- with .Values.walg }}
 {{- if and .enabled (ne 1 (list .s3.bucket .gcs.bucket .azure.container | compact | len)) }}

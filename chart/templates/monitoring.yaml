@@ -9,7 +9,14 @@ spec:
   selector:
     matchLabels: {{ include "kumki.selector" (list . "member") }}
   podMetricsEndpoints:
-    - {port: rest, path: /metrics}
+    - port: rest
+      path: /metrics
+      tlsConfig:
+        ca: {secret: {name: {{ include "kumki.keys" . }}, key: ca.crt}}
+        serverName: {{ include "kumki.name" . }}-primary
+      # Each pod names its own scheme, because an upgrade changes them one by one.
+      relabelings:
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_annotation_kumki_io_rest_scheme], regex: (https), targetLabel: __scheme__}
     {{- if (.Values.monitoring.exporter).enabled }}
     - {port: exporter, path: /metrics}
     {{- end }}

@@ -52,7 +52,11 @@ check_new_leader() { # OLD_LEADER
 }
 
 rest() { # POD PATH: the body of the answer
-    kubectl exec "$1" -c kumki -- bash -c 'exec 3<>/dev/tcp/127.0.0.1/8008 && printf "GET $0 HTTP/1.0\r\n\r\n" >&3 && sed "1,/^\r$/d" <&3' "$2"
+    kubectl exec -i "$1" -c kumki -- bash -s "$2" <<'END'
+cd /etc/kumki-keys
+printf '%s\r\n' "GET $1 HTTP/1.0" "Authorization: Basic $(printf admin:%s "$(<rest-password)" | base64 -w0)" '' |
+    openssl s_client -quiet -verify_quiet -verify_return_error -CAfile ca.crt -verify_hostname shop-primary 127.0.0.1:8008 | sed '1,/^\r$/d'
+END
 }
 zone_of() { field "node/$(field "pod/$1" .spec.nodeName)" '.metadata.labels.topology\.kubernetes\.io/zone'; } # POD
 etcd_sites_are_zones() {

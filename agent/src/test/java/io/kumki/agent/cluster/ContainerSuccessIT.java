@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.features.kubernetes.JobPod;
 import io.kumki.agent.features.kubernetes.Release;
+import io.kumki.common.tls.PemFile;
 import io.kumki.dcs.etcd.EtcdProcess;
 import java.io.IOException;
 import java.net.URI;
@@ -18,6 +19,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -144,7 +146,12 @@ class ContainerSuccessIT {
                         .collect(Collectors.joining(" "))
                         .replace("/etc/kumki-keys", keys.toString())
                 + " KUMKI_NAME=shop-0 POSTGRES_PASSWORD= SSL_CERT_FILE=%1$s/server.crt SSL_KEY_FILE=%1$s/server.key"
-                        .formatted(keys);
+                        .formatted(keys)
+                + " KUMKI_RESTAPI_CERTFILE=%1$s/server.crt KUMKI_RESTAPI_KEYFILE=%1$s/server.key"
+                        .formatted(keys)
+                + " KUMKI_CTL_CERTFILE=%1$s/server.crt KUMKI_CTL_KEYFILE=%1$s/server.key"
+                        .formatted(keys)
+                + " KUMKI_CTL_CACERT=%s/ca.crt KUMKI_CTL_INSECURE=true".formatted(keys);
     }
 
     private static JobPod job(Release release, SingleContainer db, String name) throws IOException {
@@ -173,8 +180,7 @@ class ContainerSuccessIT {
     }
 
     /** The users that can log in with these passwords. */
-    private static List<String> admitted(SingleContainer db, Map<String, String> keys)
-            throws IOException, InterruptedException {
+    private List<String> admitted(SingleContainer db, Map<String, String> keys) throws Exception {
         List<String> users = new ArrayList<>();
         for (String role : List.of("postgres", "replicator")) {
             if (workMem(db, role, keys).exitCode() == 0) {
@@ -187,19 +193,22 @@ class ContainerSuccessIT {
         return users;
     }
 
-    private static HttpResponse<String> rest(
+    private HttpResponse<String> rest(
             SingleContainer db, Map<String, String> keys, String method, String path)
-            throws IOException, InterruptedException {
+            throws Exception {
+        PemFile authority = new PemFile("ca.crt", home.resolve("keys/ca.crt"));
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, authority.authorities().getTrustManagers(), null);
         byte[] login = ("admin:" + keys.get("rest-password")).getBytes(StandardCharsets.UTF_8);
         HttpRequest request =
-                HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + db.restPort + path))
+                HttpRequest.newBuilder(URI.create("https://localhost:" + db.restPort + path))
                         .version(HttpClient.Version.HTTP_1_1)
                         .method(method, HttpRequest.BodyPublishers.noBody())
                         .header(
                                 "Authorization",
                                 "Basic " + Base64.getEncoder().encodeToString(login))
                         .build();
-        try (HttpClient client = HttpClient.newHttpClient()) {
+        try (HttpClient client = HttpClient.newBuilder().sslContext(tls).build()) {
             return client.send(request, HttpResponse.BodyHandlers.ofString());
         }
     }

@@ -432,6 +432,8 @@ class ChartTest {
                     edition=0.6                                   | has no editions
                     etcd.closeOldPorts=true                       | always requires a certificate; remove it
                     etcd.closeOldPorts=false                      | always requires a certificate; remove it
+                    configuration.restapi.certfile=/a             | the chart's own CA
+                    configuration.restapi.verify_client=required  | no client certificate
                     enabled=false                                 | condition: kumki.enabled
                     fullnameOverride=A.b                          | fullnameOverride = A.b
                     service.primary.nodePort=30432                | set service.primary.type

@@ -49,7 +49,10 @@ class ChartUpgradeTest {
                             "there are no editions"),
                     entry(
                             ".*CLOSE_OLD_PORTS/.*|/StatefulSet/shop-etcd/.*/containers/0/(args/2|ports/.*)|/(Service|NetworkPolicy)/shop-etcd.*/ports/.*",
-                            "etcd has no open ports"));
+                            "etcd has no open ports"),
+                    entry(
+                            "/StatefulSet/shop/.*/(rest-scheme|httpGet/scheme|KUMKI_CONFIGURATION/value|secret/items/(8|9|10)/.*)|/Job/.*/env/JOB_(CONFIGURATION|REST_TLS)/.*",
+                            "the REST API has TLS"));
 
     @TempDir Path home;
     private FakeCluster cluster;

@@ -2,10 +2,13 @@ package io.kumki.agent.features.kubernetes;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.vertx.core.http.HttpServerOptions;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.net.NetSocket;
+import io.vertx.core.net.PemKeyCertOptions;
 import io.vertx.core.parsetools.RecordParser;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
@@ -63,19 +66,12 @@ final class FakeMembers {
     private final List<Rule> rules = new CopyOnWriteArrayList<>();
     private final Map<String, Integer> ports = new ConcurrentHashMap<>();
     private final int programsPort;
+    private boolean hasTls;
 
     FakeMembers(Release release, int count) {
         this.release = release;
         for (int number = 0; number < count; number++) {
-            String pod = "shop-" + number;
-            ports.put(
-                    pod,
-                    release.vertx
-                            .createHttpServer()
-                            .requestHandler(request -> serve(pod, request))
-                            .listen(0, "127.0.0.1")
-                            .await()
-                            .actualPort());
+            listen("shop-" + number, new HttpServerOptions());
         }
         programsPort =
                 release.vertx
@@ -114,6 +110,18 @@ final class FakeMembers {
         on(pattern, _ -> answer);
     }
 
+    /**
+     * Replaces a member by one with TLS.
+     *
+     * @param pair the path of the files {@code .crt} and {@code .key}, without those endings
+     */
+    void useTls(String pod, Path pair) {
+        hasTls = true;
+        PemKeyCertOptions files =
+                new PemKeyCertOptions().setCertPath(pair + ".crt").setKeyPath(pair + ".key");
+        listen(pod, new HttpServerOptions().setSsl(true).setKeyCertOptions(files));
+    }
+
     /** A pod of that Job which reaches these members. */
     JobPod job(String name) throws IOException {
         JobPod job =
@@ -121,8 +129,22 @@ final class FakeMembers {
                         .with("JOB_TEMPLATE", "current")
                         .with("PROGRAMS_PORT", String.valueOf(programsPort))
                         .define(PROGRAMS);
+        if (!hasTls) {
+            job.with("JOB_REST_TLS", "false");
+        }
         ports.forEach((pod, port) -> job.route(pod + ".shop-members/8008", port));
         return job;
+    }
+
+    private void listen(String pod, HttpServerOptions options) {
+        ports.put(
+                pod,
+                release.vertx
+                        .createHttpServer(options)
+                        .requestHandler(request -> serve(pod, request))
+                        .listen(0, "127.0.0.1")
+                        .await()
+                        .actualPort());
     }
 
     private void serve(String pod, HttpServerRequest request) {

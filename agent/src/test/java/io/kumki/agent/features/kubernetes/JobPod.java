@@ -41,7 +41,7 @@ public final class JobPod {
             port_of() { port=${ports[$1]:-} && [ -n "$port" ] || { echo "$1: no such host or port" >&2 && return 1; }; }
             timeout() {
                 local word words=() port
-                if [[ $API_WITHOUT_TLS && $* == *" openssl s_client "*" -CAfile "* ]]; then
+                if [[ $API_WITHOUT_TLS && $* == *" openssl s_client "*"/serviceaccount/ca.crt "* ]]; then
                     { cat >&3 && cat <&3; } 3<>"/dev/tcp/127.0.0.1/$KUBERNETES_SERVICE_PORT"
                     return
                 fi

@@ -74,6 +74,21 @@ class PrepareJobTest {
         assertThat(changes()).containsExactly(ALL_SYNCHRONOUS, SWITCHOVER, ONE_SYNCHRONOUS);
     }
 
+    @Test
+    void aMemberWithoutTlsGetsNoPassword() throws Exception {
+        standbysStream();
+        members.on(
+                ".* GET /config",
+                call ->
+                        call.restPassword().isEmpty()
+                                ? Answer.json("{'synchronous_node_count': 2}")
+                                : new Answer(500, ""));
+
+        installed().exits(0);
+
+        assertThat(changes()).endsWith("kumkictl edit-config --force -s synchronous_node_count=2");
+    }
+
     /** The number of synchronous standbys stays too high until the Job "apply" sets it. */
     @Test
     void aJobThatIsKilledAfterEachChangeSwitchesOverOnce() throws Exception {
