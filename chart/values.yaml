@@ -5,21 +5,19 @@ enabled: true
 # Replaces the release's name in all objects, the cluster's name and walg.path. It can't change after the installation.
 fullnameOverride: ""
 
-# The edition of the defaults, "0.5" or "0.6" (docs/reference/editions.md). It counts only at the installation. Empty means "0.6".
-# "helm template" can't read the release's record, so give it the same value each time. Without one, the tag, the IDs and growNewVolumes are as in 0.5.
-edition: ""
-
 # The number of members. Change it with "helm upgrade", which first moves the leadership to a pod that stays.
 replicas: 3
 # One server without etcd. "replicas", "etcd" and "cluster" don't apply.
 standalone: false
-# On OpenShift, the members get one more right, and the IDs 999 are left out of podSecurityContext. "helm template" and edition 0.5 need true.
+# On OpenShift, the members get one more right, and the IDs 999 are left out of podSecurityContext. "helm template" needs true.
 openShift: auto
+# Keeps those IDs on OpenShift. A release that already runs with them needs this, because its files have that owner.
+keepUserIds: false
 
 # compose/prepare builds this image and etcd's.
 image:
   repository: kumki
-  # Default: the chart's version. It is "latest" in edition 0.5.
+  # Default: the chart's version.
   tag: ""
   pullPolicy: IfNotPresent
 imagePullSecrets: []
@@ -87,10 +85,10 @@ walPersistence:
   size: ""
   storageClass: ""
 # A member with an empty volume starts only once that is as large as the other members' largest. It raises its claim itself.
-# "auto" is true from edition 0.6 on.
-growNewVolumes: auto
+# Set false if the account that runs Helm may not list and patch claims.
+growNewVolumes: true
 
-# For the clients of PostgreSQL and the pooler. By default, the chart issues a certificate that names the Services.
+# For the clients of PostgreSQL, the pooler and the REST API. By default, the chart issues a certificate that names the Services.
 tls:
   # Refuses clients without TLS.
   required: false
@@ -100,6 +98,8 @@ tls:
   extraNames: []
   # Change this text to get a new key and certificate from the same CA.
   renewal: ""
+  # The REST API uses the chart's certificate, also with existingSecret. False sends its password unencrypted.
+  rest: true
 
 service:
   type: ClusterIP
@@ -115,9 +115,7 @@ service:
 etcd:
   # An existing etcd, as a list of HOST:PORT. Its login and TLS go into configuration.etcd3 or env.
   hosts: []
-  # The rest describes the chart's own etcd. Set this after the upgrade from a chart before 0.4, whose ports admit every client.
-  closeOldPorts: false
-  # The image needs bash, etcd and etcdctl.
+  # The rest describes the chart's own etcd. Its image needs bash, etcd and etcdctl.
   image:
     repository: kumki-tools
     tag: ""
@@ -136,12 +134,13 @@ etcd:
   podAnnotations: {}
   priorityClassName: ""
 
-# With transaction pooling, some frameworks lose commits or settings without an error. Read docs/tasks/pooler.md first.
+# An empty value leaves the choice to the agent (docs/reference/settings.md).
 pgbouncer:
   enabled: false
-  poolMode: transaction
-  maxClientConn: 1000
-  defaultPoolSize: 20
+  # Default: "session". With "transaction", some frameworks lose commits or settings without an error. Read docs/tasks/pooler.md first.
+  poolMode: ""
+  maxClientConn: ""
+  defaultPoolSize: ""
 
 postgrest:
   enabled: false

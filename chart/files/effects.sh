@@ -9,17 +9,14 @@ check_parameters() {
     local pod status rejected
     for pod in "${pods[@]}"; do
         status=$(request "$pod" 30 'GET /patroni?fresh=true HTTP/1.0')
-        case $status in
-            *'"rejected_parameters":'*) rejected=$(list rejected_parameters <<<"$status") ;;
-            *'"parameter_problems":'*) rejected=$(list parameter_problems <<<"$status" | earlier_rejected_parameters) ;;
-            *) continue ;;
-        esac
+        [[ $status == *'"rejected_parameters":'* ]] || continue
+        rejected=$(list rejected_parameters <<<"$status")
         [ -z "$rejected" ] || refuse "a parameter didn't take effect on $pod; correct database.config:"$'\n'"$rejected"
     done
 }
 
 backup_check_passed() { # CHECK ANSWER
-    json "exit !grep { \$_->{check} eq '$1' && \$_->{ok} } @\$_" <<<"$2" 2>/dev/null || earlier_backup_check_passed "$@"
+    json "exit !grep { \$_->{check} eq '$1' && \$_->{ok} } @\$_" <<<"$2" 2>/dev/null
 }
 
 # A REST allowlist may shut the Jobs out. The open routes tell less.
@@ -83,19 +80,10 @@ check_wal_volume() { # POD
     [ "$used" != 0 ] || refuse "walPersistence: the data of $1 is older than its WAL volume, and doesn't use it; run \"kumkictl reinit\" while it is a standby"
 }
 
-old_ports_closed() {
-    if has_old_ports; then
-        echo "A server closes them only if the other two run at its start; run \"kubectl rollout restart statefulset/$KUMKI_SCOPE-etcd\"."
-        return 1
-    fi
-    etcd_listens 0 2389 && etcd_listens 1 2389 && etcd_listens 2 2389 && ! has_old_ports
-}
-
-# One line for each finding of the verdict, which ends with its code if it has one. An agent before 0.4 has none.
+# One line for each finding of the verdict, which ends with its code if it has one.
 findings() { # POD
     request "$1" 30 'GET /verdict HTTP/1.0' |
-        json 'print "$_->{severity} $_->{check}: $_->{problem}. $_->{remedy}", $_->{code} ? " [$_->{code}]" : "", "\n" for @{$_->{findings}}' |
-        earlier_finding_codes
+        json 'print "$_->{severity} $_->{check}: $_->{problem}. $_->{remedy}", $_->{code} ? " [$_->{code}]" : "", "\n" for @{$_->{findings}}'
 }
 
 # Only findings that say that a value doesn't work. Others, such as a full disk, must not undo an upgrade that may be their repair.
@@ -115,7 +103,6 @@ check_effects() {
         [ "$JOB_EXPORTER" = false ] || briefly await "the exporter of $pod can log in" exports_metrics "$pod"
     done
     check_backups
-    [[ $JOB_OWN_ETCD == false || $JOB_CLOSE_OLD_PORTS == false ]] || JOB_TIMEOUT=240 await "etcd's old ports are closed" old_ports_closed
     briefly await "the members' verdict has no objection" verdict_agrees
     findings "${pods[0]}"
 }

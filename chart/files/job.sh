@@ -30,38 +30,53 @@ holds() { [[ -e $1 && $(<"$1") == "$2" ]]; } # FILE TEXT
 http() { # HOST/PORT SECONDS LINE...
     printf '%s\r\n' "${@:3}" '' | timeout "$2" bash -c 'exec 3<>"$0" && cat >&3 && cat <&3' "/dev/tcp/$1"
 }
-request() { http "$1.$KUMKI_SCOPE-members/8008" "${@:2}"; } # POD SECONDS LINE...
+
+# The same over TLS. All members have the chart's one certificate, which names the primary's Service.
+https() { # HOST:PORT SECONDS LINE...
+    local answer
+    # OpenSSL may take the closed connection for an error, so only the answer counts.
+    answer=$(printf '%s\r\n' "${@:3}" '' | timeout "$2" openssl s_client -quiet -verify_quiet -verify_return_error \
+        -CAfile "$keys/ca.crt" -verify_hostname "$KUMKI_SCOPE-primary" -connect "$1" 2>/tmp/https.error) || true
+    [ -n "$answer" ] || { echo "$1 gives no answer over TLS. $(</tmp/https.error)" >&2 && return 1; }
+    printf '%s\n' "$answer"
+}
+
+plain_request() { http "$1.$KUMKI_SCOPE-members/8008" "${@:2}"; } # POD SECONDS LINE...
+tls_request() { https "$1.$KUMKI_SCOPE-members:8008" "${@:2}"; } # POD SECONDS LINE...
+request() { if [ "$JOB_REST_TLS" = true ]; then tls_request "$@"; else plain_request "$@"; fi; } # POD SECONDS LINE...
 get() { request "$1" 3 "GET $2 HTTP/1.0"; } # POD PATH
 shows() { [[ $(get "$1" "$2") == *"$3"* ]]; } # POD PATH TEXT
 passes() { [[ $(get "$1" "$2") == HTTP/1.?" 200"* ]]; } # POD PATH
-post() { # POD PATH
-    local login
-    login=$(printf %s "$KUMKI_RESTAPI_USERNAME:$(<"$KUMKI_RESTAPI_PASSWORD_FILE")" | base64 -w0)
-    request "$1" 120 "POST $2 HTTP/1.0" "Authorization: Basic $login" 'Content-Length: 0'
-}
+login() { echo "Authorization: Basic $(printf %s "$KUMKI_RESTAPI_USERNAME:$(<"$KUMKI_RESTAPI_PASSWORD_FILE")" | base64 -w0)"; }
+post() { request "$1" 120 "POST $2 HTTP/1.0" "$(login)" 'Content-Length: 0'; } # POD PATH
+# Without the password, a member hides some values.
+dynamic_configuration() { request "$1" 3 'GET /config HTTP/1.0' "$(login)"; } # POD
 
 setting() { # POD NAME DEFAULT: a number in the dynamic configuration
     local config
-    config=$(get "$1" /config) || return
+    config=$(dynamic_configuration "$1") || return
     if [[ $config =~ \"$2\":\ *\"?([0-9]+) ]]; then echo "${BASH_REMATCH[1]}"; else echo "$3"; fi
 }
 
 has_etcd() { [ -n "${KUMKI_ETCD3_HOSTS:-}" ]; }
-etcd_listens() { timeout 3 bash -c ': <"$0"' "/dev/tcp/$KUMKI_SCOPE-etcd-$1/$2" 2>/dev/null; } # NUMBER PORT
-etcd_is_open() { [[ $(http "$KUMKI_SCOPE-etcd-$1/2379" 3 'GET /version HTTP/1.0' 2>/dev/null) == *etcdserver* ]]; } # NUMBER
-has_old_ports() { [ "$JOB_OWN_ETCD" = true ] && { etcd_is_open 0 || etcd_is_open 1 || etcd_is_open 2; }; }
 follows_source() { [[ ${SETUP_DYNAMIC:-} == *'"standby_cluster":{'* ]]; }
-# A lost etcd server must not block a release. Older images lack the option, and never wait for etcd.
+# A lost etcd server must not block a release.
 await_health() {
-    local options=(--members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT")
-    [[ $(kumkictl wait --help) != *--ignore-etcd* ]] || options+=(--ignore-etcd)
-    kumkictl wait "${options[@]}" || refuse 'the cluster is unhealthy; see "kumkictl why"'
+    kumkictl wait --members "$JOB_REPLICAS" --timeout "$JOB_TIMEOUT" --ignore-etcd || refuse 'the cluster is unhealthy; see "kumkictl why"'
 }
 
 wanted_major() { echo "${JOB_MAJOR:-$(basename "${KUMKI_IMAGE_BIN_DIR%/bin}")}"; }
 
+check_version() {
+    local version
+    version=$(kumki --version)
+    [[ $version != *"kumki 0."[0-6].* ]] ||
+        refuse "image.tag: the image has $version, but this chart needs 0.7.0 or later; use the image of this chart's version"
+}
+
 check_image() {
     local major extension
+    check_version
     major=$(wanted_major)
     [ -x "/usr/lib/postgresql/$major/bin/postgres" ] || refuse "database.version = $major: the image lacks this version; see docs/reference/container-variables.md"
     for extension in $JOB_EXTENSIONS; do
@@ -73,20 +88,14 @@ check_image() {
     check_configuration
 }
 
-as_member() { KUMKI_CONFIGURATION=$JOB_MEMBER_CONFIGURATION KUMKI_REPLICATION_PASSWORD=unused kumki "$1" /etc/kumki/kumki.yml; } # OPTION
-
 # The agent only warns of an unknown key.
 check_configuration() {
     local unknown code=0
     [ "$JOB_MEMBER_CONFIGURATION" != '{}' ] || return 0
-    unknown=$(as_member --unknown-keys 2>/dev/null) || code=$?
-    case $code in
-        4) ;;
-        2) unknown=$(earlier_unknown_keys) ;;
-        # A Job lacks a member's volumes, so other complaints mean nothing.
-        *) return 0 ;;
-    esac
-    [ -z "$unknown" ] || refuse "correct the values configuration or cluster: unknown keys are ignored: ${unknown//$'\n'/, }"
+    unknown=$(KUMKI_CONFIGURATION=$JOB_MEMBER_CONFIGURATION KUMKI_REPLICATION_PASSWORD=unused \
+        kumki --unknown-keys /etc/kumki/kumki.yml 2>/dev/null) || code=$?
+    # A Job lacks a member's volumes, so other complaints mean nothing.
+    [ "$code" != 4 ] || refuse "correct the values configuration or cluster: unknown keys are ignored: ${unknown//$'\n'/, }"
 }
 
 # A server that doesn't answer passes, because the new image may be its repair.

@@ -12,7 +12,8 @@
 {{- $_ := merge $configuration (dict "bootstrap" (dict "dcs" .)) }}
 {{- end }}
 {{- $owner := dict "apiVersion" "v1" "kind" "Service" "name" "@SERVICE@" "uid" "" -}}
-CONFIGURATION: {{ pick .Values.configuration "etcd3" "ctl" | toJson }}
+CONFIGURATION: {{ mergeOverwrite (include "kumki.ctl" . | fromYaml) (pick .Values.configuration "etcd3" "ctl") | toJson }}
+REST_TLS: {{ not (empty (include "kumki.restHasTls" .)) }}
 MEMBER_CONFIGURATION: {{ toJson $configuration | quote }}
 PARAMETERS: {{ include "kumki.parameters" . | quote }}
 REPLICAS: {{ include "kumki.replicas" . }}
@@ -25,7 +26,6 @@ EXTENSIONS: {{ include "kumki.allExtensions" . | quote }}
 EXPORTER: {{ not (empty (.Values.monitoring.exporter).enabled) }}
 WAL_VOLUME: {{ not (empty (.Values.walPersistence).size) }}
 OWN_ETCD: {{ not (or .Values.standalone .Values.etcd.hosts) }}
-CLOSE_OLD_PORTS: {{ not (empty .Values.etcd.closeOldPorts) }}
 NAMESPACE: {{ quote .Release.Namespace }}
 CHECKSUM: "@CHECKSUM@"
 BY_HELM: {{ not (empty (include "kumki.byHelm" .)) }}
@@ -48,10 +48,10 @@ TLS_RENEWAL: {{ $tls.renewal | default "" | toJson }}
 {{- $certificate := and (has $name (list "apply" "test")) (.Values.tls).existingSecret }}
 {{- /* The scripts are arguments, because the first Job runs before Helm updates any ConfigMap. */}}
 {{- $parts := dict
-  "prepare" "job earlier prepare"
+  "prepare" "job prepare"
   "keys" "job api gitops keys"
-  "apply" "job earlier api keys rotate effects apply setup finish"
-  "test" "job earlier effects test" }}
+  "apply" "job api keys rotate effects apply setup finish"
+  "test" "job effects test" }}
 {{- $script := "" }}
 {{- range get $parts $name | splitList " " }}
 {{- $script = print $script ($root.Files.Get (printf "files/%s.sh" .)) }}

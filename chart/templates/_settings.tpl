@@ -22,13 +22,6 @@
 {{ if lookup "apps/v1" "StatefulSet" .Release.Namespace "" }}true{{ end }}
 {{- end }}
 
-{{/* Not empty if the release's etcd is from a chart before 0.4, and still admits every client. */}}
-{{- define "kumki.hasOldPorts" -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (print (include "kumki.name" .) "-etcd") }}
-{{- if not (or $.Values.etcd.closeOldPorts $.Values.etcd.hosts (eq "closed" (dig "metadata" "annotations" "kumki.io/old-ports" "" .))) }}true{{ end }}
-{{- end }}
-{{- end }}
-
 {{/* Those of all databases. */}}
 {{- define "kumki.allExtensions" -}}
 {{ include "kumki.extensionNames" .Values.extensions.enabled }}
@@ -72,10 +65,6 @@ SETUP_EXTENSIONS: {{ include "kumki.extensionNames" .Values.extensions.enabled |
 {{- range list "roles" "memberships" "databases" }}
 SETUP_{{ upper . }}: {{ include (print "kumki." .) $ | trim | quote }}
 {{- end }}
-{{- /* A guessed edition isn't passed on, because that cluster exists already. */}}
-{{- if and (eq (toString .Values.edition) "0.5") (eq (include "kumki.edition" .) "0.5") }}
-KUMKI_EDITION: "0.5"
-{{- end }}
 SETUP_OWNER: {{ quote .Values.database.user }}
 SETUP_OWNER_PASSWORD_FILE: /etc/passwords/user-password
 SETUP_POSTGRES_PASSWORD_FILE: /etc/passwords/postgres-password
@@ -112,6 +101,20 @@ SETUP_DYNAMIC: {{ mergeOverwrite (deepCopy .Values.cluster) $parameters | toJson
 - {name: KUMKI_RESTAPI_PASSWORD_FILE, value: /etc/kumki-keys/rest-password}
 {{- end }}
 
+{{/* With --reuse-values, the value may be missing. */}}
+{{- define "kumki.restHasTls" -}}
+{{ if ne (toString (.Values.tls).rest) "false" }}true{{ end }}
+{{- end }}
+
+{{/*
+How the agent and kumkictl verify a member. Members publish their pods' addresses, which no certificate can name.
+Together with a certfile, "insecure" skips only the check of that name, and the chart's CA must still have signed the certificate.
+It is also set without tls.rest, because the pods change one by one.
+*/}}
+{{- define "kumki.ctl" -}}
+ctl: {cacert: /etc/kumki-keys/ca.crt, certfile: /etc/kumki-keys/server.crt, keyfile: /etc/kumki-keys/server.key, insecure: true}
+{{- end }}
+
 {{/* Takes the root and the name of a variable with an IP address. */}}
 {{- define "kumki.host" -}}
 {{ printf (eq (first .).Values.service.ipFamily "IPv6" | ternary "[$(%s)]" "$(%s)") (last .) }}
@@ -122,7 +125,14 @@ SETUP_DYNAMIC: {{ mergeOverwrite (deepCopy .Values.cluster) $parameters | toJson
 {{- $host := include "kumki.host" (list . "POD_IP") }}
 {{- $ipv6 := eq .Values.service.ipFamily "IPv6" }}
 {{- $any := $ipv6 | ternary "[::]" "0.0.0.0" -}}
-restapi: {listen: "{{ $any }}:8008", connect_address: "{{ $host }}:8008"}
+restapi:
+  listen: "{{ $any }}:8008"
+  connect_address: "{{ $host }}:8008"
+  {{- if include "kumki.restHasTls" . }}
+  certfile: /etc/kumki-keys/server.crt
+  keyfile: /etc/kumki-keys/server.key
+  {{- end }}
+{{ include "kumki.ctl" . }}
 postgresql: {listen: "{{ $ipv6 | ternary "*" $any }}:5432", connect_address: "{{ $host }}:5432"}
 tags: {template: "@TEMPLATE@"}
 {{- if not .Values.standalone }}
@@ -140,9 +150,15 @@ endpoint_slices:
 pgbouncer:
   enabled: true
   listen: "{{ $any }}:6432"
-  pool_mode: {{ .Values.pgbouncer.poolMode }}
-  max_client_conn: {{ int .Values.pgbouncer.maxClientConn }}
-  default_pool_size: {{ int .Values.pgbouncer.defaultPoolSize }}
+  {{- with .Values.pgbouncer.poolMode }}
+  pool_mode: {{ . }}
+  {{- end }}
+  {{- with .Values.pgbouncer.maxClientConn }}
+  max_client_conn: {{ int . }}
+  {{- end }}
+  {{- with .Values.pgbouncer.defaultPoolSize }}
+  default_pool_size: {{ int . }}
+  {{- end }}
 {{- end }}
 {{- end }}
 

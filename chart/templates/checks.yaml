@@ -4,8 +4,12 @@
 {{- if eq (toString .Values.enabled) "false" }}
 {{- fail (printf "enabled = false: only a parent chart can leave this chart out; add \"condition: %s.enabled\" to its dependency" .Chart.Name) }}
 {{- end }}
-{{- if not (has (.Values.edition | default "0.6" | toString) (list "0.5" "0.6")) }}
-{{- fail (printf "edition = %v: this chart has the editions 0.5 and 0.6; choose 0.6 for a new release" .Values.edition) }}
+{{- /* The schema admits removed values, because Helm brings a release's stored ones into each upgrade. */}}
+{{- if and .Release.IsInstall (not (kindIs "invalid" .Values.edition)) }}
+{{- fail (printf "edition = %v: this chart has no editions, and every release gets the same defaults; remove it. On OpenShift, an existing release that runs with the IDs 999 needs keepUserIds=true" .Values.edition) }}
+{{- end }}
+{{- if and .Release.IsInstall (not (kindIs "invalid" .Values.etcd.closeOldPorts)) }}
+{{- fail (printf "etcd.closeOldPorts = %v: this chart has no such value, because its etcd always requires a certificate; remove it" .Values.etcd.closeOldPorts) }}
 {{- end }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" $name) }}
 {{- fail (printf "%s %s can't be part of a Service's name; begin with a letter, and use at most 45 letters, digits and hyphens" (empty .Values.fullnameOverride | ternary "the release's name" "fullnameOverride =") $name) }}
@@ -57,8 +61,14 @@
 {{- if or (dig "postgresql" "parameters" "" .Values.cluster) (dig "bootstrap" "dcs" "" .Values.configuration) }}
 {{- fail "the chart sets cluster.postgresql.parameters and configuration.bootstrap.dcs itself; use database.config and cluster" }}
 {{- end }}
-{{- if dig "restapi" "certfile" "" .Values.configuration }}
-{{- fail "configuration.restapi.certfile: the chart's probes and Jobs use the REST API without TLS; remove it" }}
+{{- range $key := list "certfile" "keyfile" }}
+{{- if dig "restapi" $key "" $.Values.configuration }}
+{{- fail (printf "configuration.restapi.%s: the members and Jobs verify the REST API with the chart's own CA; remove it" $key) }}
+{{- end }}
+{{- end }}
+{{- $verifyClient := dig "restapi" "verify_client" "" .Values.configuration | default "none" | toString }}
+{{- if ne $verifyClient "none" }}
+{{- fail (printf "configuration.restapi.verify_client = %s: the chart's probes and Jobs have no client certificate; remove it" $verifyClient) }}
 {{- end }}
 {{- with .Values.walg }}
 {{- if and .enabled (ne 1 (list .s3.bucket .gcs.bucket .azure.container | compact | len)) }}
@@ -103,4 +113,25 @@
 {{- $before := $members | dig "metadata" "annotations" "kumki.io/store" $store }}
 {{- if ne $before $store }}
 {{- fail (printf "this release uses %s, and new pods with %s would start a second primary; restore standalone and etcd.hosts, or see \"Move to another etcd\" in docs/tasks/machines.md" $before $store) }}
+{{- end }}
+{{- $etcd := lookup "apps/v1" "StatefulSet" .Release.Namespace (print $name "-etcd") }}
+{{- if and $etcd (eq $store "its own etcd") (ne "closed" (dig "metadata" "annotations" "kumki.io/old-ports" "" $etcd)) }}
+{{- fail "this release's etcd admits every client on the ports 2379 and 2380; upgrade to the chart 0.7.0, then again with etcd.closeOldPorts=true, and then to this chart" }}
+{{- end }}
+{{- if and (include "kumki.onOpenShift" .) (not .Values.keepUserIds) }}
+{{- range $running := list (list $members .Values) (list $etcd .Values.etcd) }}
+{{- $used := dig "spec" "template" "spec" "securityContext" dict (first $running) }}
+{{- $wanted := (last $running).podSecurityContext | default dict }}
+{{- range $id := list "runAsUser" "runAsGroup" "fsGroup" }}
+{{- if and (eq (get $used $id | int) 999) (eq (get $wanted $id | int) 999) }}
+{{- fail (printf "keepUserIds = false: the files of %s have the owner 999, and OpenShift would start its pods as another user; set keepUserIds=true" (first $running).metadata.name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- /* Without the key keepUserIds, the defaults are an earlier chart's, so the user may never have named this mode. */}}
+{{- if and .Release.IsUpgrade .Values.pgbouncer.enabled (eq (toString .Values.pgbouncer.poolMode) "transaction") (not (hasKey .Values "keepUserIds")) }}
+{{- if not (lookup "v1" "Service" .Release.Namespace (print $name "-pooler")) }}
+{{- fail "pgbouncer.poolMode = transaction: --reuse-values may have taken this from an earlier chart, and some frameworks lose commits in this mode; upgrade with --reset-then-reuse-values" }}
+{{- end }}
 {{- end }}

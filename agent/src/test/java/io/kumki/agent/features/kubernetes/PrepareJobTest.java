@@ -48,7 +48,10 @@ class PrepareJobTest {
 
     @Test
     void beforeTheInstallationItWaitsForNothing() throws Exception {
-        String log = release.job("prepare").define("kumkictl() { echo etcd >&2; }").exits(0);
+        String log =
+                release.job("prepare")
+                        .define("kumki() { echo kumki 0.7.0; }; kumkictl() { echo etcd >&2; }")
+                        .exits(0);
 
         assertThat(log).isEmpty();
     }
@@ -69,6 +72,21 @@ class PrepareJobTest {
         installed().exits(0);
 
         assertThat(changes()).containsExactly(ALL_SYNCHRONOUS, SWITCHOVER, ONE_SYNCHRONOUS);
+    }
+
+    @Test
+    void aMemberWithoutTlsGetsNoPassword() throws Exception {
+        standbysStream();
+        members.on(
+                ".* GET /config",
+                call ->
+                        call.restPassword().isEmpty()
+                                ? Answer.json("{'synchronous_node_count': 2}")
+                                : new Answer(500, ""));
+
+        installed().exits(0);
+
+        assertThat(changes()).endsWith("kumkictl edit-config --force -s synchronous_node_count=2");
     }
 
     /** The number of synchronous standbys stays too high until the Job "apply" sets it. */
@@ -109,41 +127,27 @@ class PrepareJobTest {
     }
 
     @Test
-    void aChartBefore04IsReachedOnItsOldPortsWhichCannotCloseYet() throws Exception {
-        standbysStream();
-        release.store(Release.PASSWORDS, Map.of("rest-password", "old"));
-        members.on("shop-0 GET /version", Answer.json("{'etcdserver': '3.5.16'}"));
-        members.on(
-                SWITCHOVER,
-                call -> call.restPassword().equals("old") ? Answer.SUCCESS : Answer.FAILURE);
-        assertThat(withOldEtcd().with("JOB_CLOSE_OLD_PORTS", "true").exits(JobPod.REFUSED))
-                .contains("upgrade once without this value");
+    void anImageBefore07IsRefused() throws Exception {
+        members.on("shop-1 GET /leader", PASSES);
+        members.on("kumki --version", new Answer(0, "kumki 0.6.0"));
+        assertThat(installed().exits(JobPod.REFUSED))
+                .contains("the image has kumki 0.6.0", "0.7.0 or later");
 
-        String log =
-                withOldEtcd()
-                        .define(
-                                "kumkictl() { echo \"${KUMKI_ETCD3_PROTOCOL:-http} $KUMKI_ETCD3_HOSTS\" >&2; ask_the_test kumkictl \"$@\"; }")
-                        .exits(0);
-
-        assertThat(log).contains("http shop-etcd-0.default.svc:2379,").doesNotContain(":2389");
-        assertThat(changes()).contains(SWITCHOVER);
+        members.on("kumki --version", new Answer(0, "kumki 0.10.0"));
+        installed().exits(0);
     }
 
     @Test
-    void unknownKeysAreRefusedAlsoByAnImageBefore05() throws Exception {
+    void unknownKeysAreRefusedButOtherComplaintsAreNot() throws Exception {
         members.on("shop-1 GET /leader", PASSES);
         String option = "kumki --unknown-keys .*";
-        String refusal = "unknown keys are ignored: log.levl";
         members.on(option, new Answer(4, "log.levl"));
-        assertThat(configured().exits(JobPod.REFUSED)).contains(refusal);
+        assertThat(configured().exits(JobPod.REFUSED))
+                .contains("unknown keys are ignored: log.levl");
+
         members.on(option, new Answer(0, "a warning of the JVM"));
         configured().exits(0);
-
-        members.on(option, new Answer(2, ""));
-        members.on(
-                "kumki --dry-run .*", new Answer(0, refusal + "; check their spelling and place"));
-        assertThat(configured().exits(JobPod.REFUSED)).contains(refusal);
-        members.on("kumki --dry-run .*", new Answer(1, "a file is missing"));
+        members.on(option, new Answer(1, "a file is missing"));
         configured().exits(0);
     }
 
@@ -164,10 +168,6 @@ class PrepareJobTest {
     private JobPod installed() throws Exception {
         release.store(Release.KEYS, Map.of("etcd.crt", "unused", "rest-password", "unused"));
         return members.job("prepare");
-    }
-
-    private JobPod withOldEtcd() throws Exception {
-        return members.job("prepare").route("shop-etcd-0/2379", members.port("shop-0"));
     }
 
     private List<String> changes() {
