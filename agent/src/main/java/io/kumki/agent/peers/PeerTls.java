@@ -48,7 +48,9 @@ public final class PeerTls {
                 .setTrustOptions(TrustOptions.wrap(pins.trustManager()));
     }
 
-    /** As in {@code kumkictl}, {@code insecure} with a client certificate still checks the chain. */
+    /**
+     * As in {@code kumkictl}, {@code insecure} with a client certificate still checks the chain.
+     */
     private static ClientSSLOptions verifying(CtlSettings ctl, ServerPins pins) {
         ClientSSLOptions anyName = new ClientSSLOptions().setHostnameVerificationAlgorithm("");
         if (ctl.insecure() && ctl.certfile().isEmpty()) {

@@ -103,8 +103,7 @@ class PeerTlsTest {
 
     @Test
     void withoutACertificateAMemberThatRequiresOneCantBeAsked() {
-        assertThat(ask(options(ctl(null, null, null))))
-                .isInstanceOf(PeerAnswer.Unreachable.class);
+        assertThat(ask(options(ctl(null, null, null)))).isInstanceOf(PeerAnswer.Unreachable.class);
     }
 
     @Test

@@ -90,7 +90,8 @@ public record ServerPins(Path directory, Path data) {
             throw new CertificateException(e.getMessage(), e);
         }
         X509Certificate first = pinned.getFirst();
-        if (Arrays.equals(first.getPublicKey().getEncoded(), chain[0].getPublicKey().getEncoded())) {
+        if (Arrays.equals(
+                first.getPublicKey().getEncoded(), chain[0].getPublicKey().getEncoded())) {
             return;
         }
         boolean renewed =
@@ -109,7 +110,8 @@ public record ServerPins(Path directory, Path data) {
     private static boolean isSigned(
             X509Certificate[] chain, String type, List<X509Certificate> issuers) {
         try {
-            TrustManager[] trust = ServerTrust.verified(issuers, Optional.empty(), Optional.empty());
+            TrustManager[] trust =
+                    ServerTrust.verified(issuers, Optional.empty(), Optional.empty());
             ((X509TrustManager) trust[0]).checkServerTrusted(chain, type);
             return true;
         } catch (GeneralSecurityException _) {

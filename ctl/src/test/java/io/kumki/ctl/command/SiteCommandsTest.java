@@ -204,7 +204,8 @@ class SiteCommandsTest {
                                 """,
                                 ""));
         assertThat(run("rehearse --site b").out())
-                .contains("postgresql0 would stay the leader, and commits would wait a few seconds");
+                .contains(
+                        "postgresql0 would stay the leader, and commits would wait a few seconds");
         assertThat(run("rehearse --site c").out()).contains("postgresql0 would stay the leader. ");
         assertRefused("rehearse --site A", "The sites are \"a\", \"b\", \"c\"");
     }

@@ -139,7 +139,10 @@ public final class MemberJson {
 
     private static List<String> divergedWal(JsonFields fields) {
         return fields.object().get("diverged_wal") instanceof List<?> sentences
-                ? sentences.stream().filter(String.class::isInstance).map(String.class::cast).toList()
+                ? sentences.stream()
+                        .filter(String.class::isInstance)
+                        .map(String.class::cast)
+                        .toList()
                 : List.of();
     }
 

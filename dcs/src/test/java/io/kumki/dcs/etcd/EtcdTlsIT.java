@@ -134,11 +134,8 @@ class EtcdTlsIT {
                 new ServerPins(directory.resolve("no-pins"), directory.resolve("no-data"));
         assertThatThrownBy(() -> read(withoutAuthority(true, Optional.empty()), StoreTests.SHORT))
                 .isInstanceOf(StoreUnavailableException.class);
-        assertThatThrownBy(
-                        () ->
-                                read(
-                                        withoutAuthority(true, Optional.of(ofNewMember)),
-                                        StoreTests.SHORT))
+        assertThatThrownBy(() ->
+                        read(withoutAuthority(true, Optional.of(ofNewMember)), StoreTests.SHORT))
                 .isInstanceOf(StoreUnavailableException.class);
         assertThat(read(withoutAuthority(false, Optional.empty())).initialize()).isEmpty();
     }

@@ -68,7 +68,11 @@ public final class Readers {
      */
     private static boolean diverged(Situation s, Answer.Standby standby) {
         boolean found =
-                s.memory().rejoin().verdict().filter(Divergence.Diverged.class::isInstance).isPresent();
+                s.memory()
+                        .rejoin()
+                        .verdict()
+                        .filter(Divergence.Diverged.class::isInstance)
+                        .isPresent();
         if (s.followsRemote()) {
             return found && StandbyClusterData.keptBecause(s).isEmpty();
         }

@@ -236,8 +236,7 @@ public record Probes(
             case "/async", "/asynchronous" -> !sync && !quorum && replica(query);
             case "/read-only-sync", "/read-only-synchronous" ->
                     leaderServesReads() || (sync && replica(query));
-            case "/read-only-quorum" ->
-                    leaderServesReads() || (quorum && replica(query));
+            case "/read-only-quorum" -> leaderServesReads() || (quorum && replica(query));
             default -> false;
         };
     }

@@ -50,8 +50,8 @@ final class PoolerReader {
         SortedMap<String, String> parameters = new TreeMap<>();
         for (Key size : List.of(PoolerKey.MAX_CLIENT_CONN, PoolerKey.DEFAULT_POOL_SIZE)) {
             size.integer(section)
-                    .ifPresent(value ->
-                            parameters.put(size.setting().name(), String.valueOf(value)));
+                    .ifPresent(
+                            value -> parameters.put(size.setting().name(), String.valueOf(value)));
         }
         PoolerKey.PARAMETERS
                 .textMap(section)

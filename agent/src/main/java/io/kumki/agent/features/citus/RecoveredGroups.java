@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reports each group that went back in time without the others, until an operator accepts that. The
- * coordinator's leader reads each group's {@link RecoveryNote}, on a thread of its own. It
- * ends the {@link ClientBlock} when the coordinator's note is gone.
+ * coordinator's leader reads each group's {@link RecoveryNote}, on a thread of its own. It ends the
+ * {@link ClientBlock} when the coordinator's note is gone.
  */
 final class RecoveredGroups {
 

@@ -206,7 +206,8 @@ public final class EndpointSlices implements Companion, RoleListener {
                 s.cluster().members().values().stream()
                         .filter(member -> !member.name().equals(s.me()) && isBalanced(member))
                         .toList();
-        List<Member> fit = standbys.stream().filter(member -> member.noReaders().isEmpty()).toList();
+        List<Member> fit =
+                standbys.stream().filter(member -> member.noReaders().isEmpty()).toList();
         return fit.isEmpty() && !standbys.isEmpty()
                 ? new State(Role.SERVES, Set.of(address), Set.of(address))
                 : new State(

@@ -25,8 +25,7 @@ final class UnfitStandby {
         }
         long since = sinceNanos.orElse(s.nowNanos());
         sinceNanos = OptionalLong.of(since);
-        closesPort =
-                refusal.get() == NoReaders.DIVERGED || s.since(since).compareTo(PATIENCE) >= 0;
+        closesPort = refusal.get() == NoReaders.DIVERGED || s.since(since).compareTo(PATIENCE) >= 0;
     }
 
     boolean closesPort() {

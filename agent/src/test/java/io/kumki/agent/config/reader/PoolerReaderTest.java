@@ -66,7 +66,6 @@ class PoolerReaderTest {
     }
 
     private PoolerSettings read(Map<String, Object> section) {
-        return PoolerReader.of(Section.of(Map.of("pgbouncer", section)), warnings)
-                .orElseThrow();
+        return PoolerReader.of(Section.of(Map.of("pgbouncer", section)), warnings).orElseThrow();
     }
 }

@@ -173,7 +173,8 @@ class PoolerVersionsIT {
                 }
                 query(clients.getFirst(), "SET ROLE pg_monitor");
 
-                assertThat(query(clients.getFirst(), "SELECT current_user")).isEqualTo("pg_monitor");
+                assertThat(query(clients.getFirst(), "SELECT current_user"))
+                        .isEqualTo("pg_monitor");
                 assertThat(query(clients.getLast(), "SELECT current_user")).isEqualTo("app");
                 assertThatThrownBy(() -> pooler.connect("").close())
                         .hasMessageContaining("no more connections allowed");

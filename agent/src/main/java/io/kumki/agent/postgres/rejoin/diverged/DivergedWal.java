@@ -149,7 +149,8 @@ public final class DivergedWal {
 
     /** Two members that were promoted at the same position have one history, but other WAL. */
     private Optional<Lsn> forkOfNamesakes(Fork.Line own, Upstream upstream) {
-        DivergenceCheck check = new DivergenceCheck(() -> config, programs, () -> Postmaster.STOPPED);
+        DivergenceCheck check =
+                new DivergenceCheck(() -> config, programs, () -> Postmaster.STOPPED);
         return !own.history().isEmpty() && check.assess(upstream) instanceof Divergence.Diverged
                 ? Optional.of(own.history().getLast().switchLsn())
                 : Optional.empty();
@@ -186,7 +187,8 @@ public final class DivergedWal {
     private static void mustHaveRoom(Path directory, long bytes) throws IOException {
         long free = directory.toFile().getUsableSpace();
         if (free < bytes) {
-            throw new IOException((bytes >> 20) + " MB are needed, and " + (free >> 20) + " are free");
+            throw new IOException(
+                    (bytes >> 20) + " MB are needed, and " + (free >> 20) + " are free");
         }
     }
 

@@ -125,7 +125,8 @@ public final class KeptWal {
         return isOurs()
                 ? ClusterLinks.entries(root).stream()
                         .sorted(
-                                Comparator.comparingLong((Path piece) -> piece.toFile().lastModified())
+                                Comparator.comparingLong(
+                                                (Path piece) -> piece.toFile().lastModified())
                                         .reversed())
                         .toList()
                 : List.of();
