@@ -38,6 +38,11 @@ public record EtcdSettings(
         endpoints = List.copyOf(endpoints);
     }
 
+    /** Whether etcd's certificate is verified. */
+    public boolean verifies() {
+        return tls.verify();
+    }
+
     @Override
     public String toString() {
         return "EtcdSettings[endpoints="

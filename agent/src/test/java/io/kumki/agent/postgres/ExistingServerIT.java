@@ -10,7 +10,7 @@ import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
-import io.kumki.agent.postgres.rejoin.rewind.SingleUserRecovery;
+import io.kumki.agent.postgres.rejoin.data.SingleUserRecovery;
 import io.kumki.agent.postgres.settings.AdoptedParameters;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import java.io.IOException;

@@ -155,6 +155,10 @@ public final class SyncPlan {
         if (awaitsSuccessor(s, primary)) {
             return Optional.of(justCameUp(s) ? AGAIN.dividedBy(2) : UNTIL_STREAMING);
         }
+        // its stream still works, or the primary is idle. No event shows that a commit waits
+        if (s.machines().silent().stream().anyMatch(s.cluster().sync()::namesStandby)) {
+            return Optional.of(AGAIN);
+        }
         return Optional.of(UNTIL_STREAMING)
                 .filter(_ -> awaitsPreferred(s) || ReplayChoice.watches(s, primary));
     }

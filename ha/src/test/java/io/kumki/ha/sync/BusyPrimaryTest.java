@@ -75,6 +75,19 @@ class BusyPrimaryTest {
     }
 
     @Test
+    void theOnlyStandbyStaysWhileItsStreamWorksAndLeavesWithinSecondsOfItsDeath() {
+        leader.set("fast_failover", false).silentMachine("n2");
+
+        assertThat(turns(5, _ -> primary("n2", true, sync("n2", END)))).isEmpty();
+        Answer.Primary idle = primary("n2", true, sync("n2", END));
+        assertThat(SyncPlan.next(last, idle).again())
+                .hasValueSatisfying(soon -> assertThat(soon).isLessThan(Duration.ofSeconds(1)));
+
+        Answer.Primary written = new Answer.Primary(idle.info(), 9, new Lsn(END + 1), List.of());
+        assertThat(namedBy(turns(2, _ -> written))).isEmpty();
+    }
+
+    @Test
     void theCheckpointAfterAPromotionWaitsForAStandbyForALimitedTime() {
         cameUpJustNow();
         leader.sync(0, "n1");

@@ -67,8 +67,7 @@ class SiteChoiceTest {
     void aLocalStandbyReplacesAFailedRemoteOneOnlyIfTheValueAllowsIt() {
         assertThat(wanted(remoteInKey("prefer_remote").silentMachine("n3"), "n2", "n3"))
                 .isEqualTo("n2");
-        assertThat(wanted(remoteInKey("remote_only").silentMachine("n3"), "n2", "n3"))
-                .isEqualTo("n3");
+        assertThat(wanted(remoteInKey("remote_only").silentMachine("n3"), "n2", "n3")).isEmpty();
 
         Answer.Primary behind = primary(List.of(sender("n2"), sender("n3").at(900).state("sync")));
         assertThat(wanted(stalled("prefer_remote"), behind)).isEqualTo("n2");

@@ -178,12 +178,7 @@ class SyncStandbysTest {
                         held(),
                         n3()),
                 row(
-                        "without a replacement it stays while its stream works",
-                        s -> s.silentMachine("n2"),
-                        "n2",
-                        held()),
-                row(
-                        "and leaves once that stands still",
+                        "without a replacement it leaves too",
                         silent("n2", 1).andThen(s -> s.silentMachine("n2"))::apply,
                         "",
                         held()),

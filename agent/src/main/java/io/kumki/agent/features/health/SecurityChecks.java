@@ -70,7 +70,7 @@ final class SecurityChecks {
         }
         sharedAuthority(node.etcd(), postgres).ifPresent(findings::add);
         Path data = postgres.files().dataDir();
-        if (node.etcd().caFile().isEmpty() && node.etcd().tls().verify()) {
+        if (node.etcd().caFile().isEmpty() && node.etcd().verifies()) {
             pinned(PinnedServers.ETCD.of(data), "etcd", "etcd3.cacert").ifPresent(findings::add);
         }
         if (node.ctl().cacert().isEmpty() && !node.ctl().insecure()) {
@@ -106,7 +106,7 @@ final class SecurityChecks {
         if (!etcd.https()) {
             return List.of(note("etcd's password crosses the network without TLS"));
         }
-        return etcd.tls().verify()
+        return etcd.verifies()
                 ? List.of()
                 : List.of(note("it doesn't verify etcd, because etcd3.verify is false"));
     }

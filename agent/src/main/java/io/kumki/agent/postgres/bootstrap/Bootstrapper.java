@@ -100,7 +100,7 @@ public final class Bootstrapper {
         }
         // loads the JDBC driver while initdb runs
         Thread.startVirtualThread(DriverManager::getDrivers);
-        Initdb initdb = new Initdb(installation, bootstrap);
+        NewDataDirectory initdb = new NewDataDirectory(installation, bootstrap);
         ProgramRun run = initdb.run(cancellation);
         markMade(dataDir);
         if (cancellation.cancelled()) {
@@ -126,7 +126,7 @@ public final class Bootstrapper {
             return Optional.of(
                     "initdb was not run: " + String.join("; ", bootstrap.initdbProblems()));
         }
-        Optional<String> obstacle = new Initdb(installation, bootstrap).obstacle();
+        Optional<String> obstacle = new NewDataDirectory(installation, bootstrap).obstacle();
         if (obstacle.isPresent()) {
             return obstacle.map(why -> "initdb was not run: " + why);
         }

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import io.kumki.agent.postgres.rejoin.compare.ShutdownRecord;
+import io.kumki.agent.postgres.rejoin.data.SingleUserRecovery;
 import io.kumki.agent.postgres.rejoin.rewind.MissingWal;
-import io.kumki.agent.postgres.rejoin.rewind.SingleUserRecovery;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.fuzz.Mutations;
 import java.util.Random;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.rejoin.copy.ReplicaMethod;
 import io.kumki.agent.postgres.rejoin.copy.ToolOptions;
+import io.kumki.agent.postgres.rejoin.data.SingleUserRecovery;
 import io.kumki.agent.postgres.rejoin.rewind.MissingWal;
-import io.kumki.agent.postgres.rejoin.rewind.SingleUserRecovery;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

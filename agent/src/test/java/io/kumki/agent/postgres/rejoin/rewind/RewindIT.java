@@ -12,6 +12,7 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.agent.postgres.rejoin.data.OwnFiles;
+import io.kumki.agent.postgres.rejoin.data.SingleUserRecovery;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.agent.postgres.rejoin.diverged.KeptWal;
 import io.kumki.dcs.cluster.MemberName;

@@ -21,7 +21,7 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /** Runs initdb with checksums, and gives the new cluster its first access rules. */
-final class Initdb {
+final class NewDataDirectory {
 
     /** initdb on a slow disk with fsync. */
     private static final Duration LIMIT = Duration.ofMinutes(30);
@@ -37,7 +37,7 @@ final class Initdb {
     private final PostgresConfig config;
     private final LocalLogins logins;
 
-    Initdb(ServerSetup installation, BootstrapConfig bootstrap) {
+    NewDataDirectory(ServerSetup installation, BootstrapConfig bootstrap) {
         this.installation = installation;
         this.bootstrap = bootstrap;
         this.config = installation.config();

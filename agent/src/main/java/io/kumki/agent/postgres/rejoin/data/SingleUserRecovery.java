@@ -1,4 +1,4 @@
-package io.kumki.agent.postgres.rejoin.rewind;
+package io.kumki.agent.postgres.rejoin.data;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
@@ -13,8 +13,6 @@ import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
-import io.kumki.agent.postgres.rejoin.data.IdleData;
-import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.files.ForeignText;
 import io.kumki.ha.model.LocalServer.ClusterState;
