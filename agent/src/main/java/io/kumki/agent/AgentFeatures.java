@@ -44,6 +44,7 @@ import io.kumki.agent.node.NameWarnings;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.StopPermit;
 import io.kumki.agent.postgres.rejoin.rewind.RewindGrants;
+import io.kumki.agent.postgres.slots.SlotMarker;
 import io.kumki.agent.start.StartChecks;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.common.background.Background;
@@ -172,6 +173,7 @@ final class AgentFeatures {
                 withEtcd(new VerifiedKeeper(core.store, verifications::status)::afterTurn),
                 withEtcd(volume::afterTurn),
                 withEtcd(fitness::afterTurn),
+                always(new SlotMarker(postgres)::afterTurn),
                 always(new RewindGrants(postgres)::afterTurn),
                 always(procedures.rollingRestarter()),
                 always(new PasswordWatch(postgres, core.configuration::usePasswords, clock)),

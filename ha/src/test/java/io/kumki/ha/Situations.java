@@ -1222,6 +1222,7 @@ public final class Situations {
                 Lsn.ZERO,
                 xmin,
                 walStatus,
-                LocalServer.Slot.Sync.NONE);
+                LocalServer.Slot.Sync.NONE,
+                LocalServer.Slot.Mark.NONE);
     }
 }

@@ -58,7 +58,8 @@ public final class StandbyClusterRows {
                                 new TreeMap<>(),
                                 Optional.of("remote:5432"),
                                 Optional.empty(),
-                                Optional.empty()));
+                                Optional.empty(),
+                                new TreeMap<>()));
     }
 
     /** It hasn't streamed from the remote yet. */

@@ -328,7 +328,8 @@ public final class Nodes {
                                                 lost,
                                                 Optional.empty(),
                                                 Optional.empty(),
-                                                Optional.empty()))));
+                                                Optional.empty(),
+                                                new TreeMap<>()))));
     }
 
     /** The settings of a dynamic configuration. */

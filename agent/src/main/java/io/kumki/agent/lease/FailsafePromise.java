@@ -130,15 +130,12 @@ public final class FailsafePromise {
             return view.status();
         }
         SortedMap<String, Lsn> slots = call.slots().get();
-        return new ClusterStatus(
-                Optional.ofNullable(slots.get(SlotNames.of(call.name())))
-                        .or(view.status()::leaderLsn),
-                slots,
-                view.status().retainSlots(),
-                view.status().lostSlots(),
-                view.status().remote(),
-                view.status().writerIf(call.name()),
-                view.status().currentSite());
+        return view.status()
+                .withLeaderLsn(
+                        Optional.ofNullable(slots.get(SlotNames.of(call.name())))
+                                .or(view.status()::leaderLsn))
+                .withSlots(slots)
+                .withWriter(view.status().writerIf(call.name()));
     }
 
     private static Member member(FailsafeCall call) {

@@ -32,7 +32,7 @@ final class LivedIn {
     static final List<String> ONLY_ON_THE_PRIMARY =
             List.of("rows of carts", "sequence tickets", "slot lived_feed");
 
-    /** A restore to a time also disables the subscription. */
+    /** A restore to a time also disables the subscription, and so does the undo of an upgrade. */
     static final List<String> AFTER_A_RESTORE =
             List.of(
                     "rows of carts",
@@ -87,12 +87,16 @@ final class LivedIn {
                 .text();
     }
 
-    /** For a restore in place, which refuses tablespaces. */
+    /**
+     * For a restore in place, which refuses tablespaces. The slot is ignored, because its copy
+     * would restart the standbys in the middle of a test.
+     */
     static String withParameters(String yaml) {
         return new YamlFile(yaml)
                 .setAll(
                         TestCluster.DCS_PARAMETERS,
                         "{wal_level: logical, max_prepared_transactions: 2}")
+                .set("bootstrap.dcs.ignore_slots", "[{name: lived_feed}]")
                 .text();
     }
 

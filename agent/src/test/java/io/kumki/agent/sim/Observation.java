@@ -105,7 +105,9 @@ final class Observation {
         List<LocalServer.Slot> slots = new ArrayList<>();
         server.slots()
                 .forEach((name, lsn) ->
-                        slots.add(Situations.physicalSlot(name, false, lsn, false, "")));
+                        slots.add(
+                                Situations.physicalSlot(name, false, lsn, false, "")
+                                        .withMark(LocalServer.Slot.Mark.PHYSICAL)));
         LocalServer.ServerInfo info =
                 new LocalServer.ServerInfo(
                         server.startTime(),

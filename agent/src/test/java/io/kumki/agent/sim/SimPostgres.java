@@ -653,6 +653,7 @@ final class SimPostgres implements PostgresServer {
                                     case SlotChange.Advance(String name, Lsn to) ->
                                             server.slots().put(name, to);
                                     case SlotChange.CreateLogical _,
+                                            SlotChange.CreatePlaceholder _,
                                             SlotChange.AdvanceLogical _,
                                             SlotChange.Verify _,
                                             SlotChange.DropIfBlocking _,

@@ -23,5 +23,6 @@ SELECT json_build_object(
                    WHERE locale !~ '^(C|POSIX)([.]|$)' ORDER BY 1),
   'tablespaces', ARRAY(SELECT spcname FROM pg_tablespace WHERE spcname NOT IN ('pg_default', 'pg_global') ORDER BY 1),
   'slots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE NOT temporary ORDER BY 1),
+  'physicalSlots', ARRAY(SELECT slot_name FROM pg_replication_slots WHERE NOT temporary AND slot_type = 'physical' ORDER BY 1),
   'ipv6Clients', ARRAY(SELECT DISTINCT host(client_addr) FROM pg_stat_activity
                        WHERE family(client_addr) = 6 AND client_addr <> '::1' ORDER BY 1));

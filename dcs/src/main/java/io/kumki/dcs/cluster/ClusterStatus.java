@@ -14,14 +14,15 @@ import java.util.TreeMap;
  * @param slots slot name to position as the leader sees it, with the leader's own slot name at its
  *     current position
  * @param retainSlots physical slots of members that must be kept although the member may be gone
- * @param lostSlots permanent logical slots that the leader can't serve, with their consumers'
- *     confirmed positions. A new slot would start later, and its consumer would silently miss
- *     changes
+ * @param lostSlots logical slots that the leader can't serve, with their consumers' confirmed
+ *     positions. A new slot would start later, and its consumer would silently miss changes
  * @param remote the remote server ({@code HOST:PORT}) that this standby cluster has streamed from,
  *     and whose WAL it therefore shares
  * @param writer the primary whose positions these are; empty if a standby leader or Patroni wrote
  *     them
  * @param currentSite the site of the leader that wrote this
+ * @param unlistedSlots the primary's logical slots that the configuration doesn't list. Their
+ *     positions are in {@code slots}
  */
 @RecordBuilder
 public record ClusterStatus(
@@ -31,7 +32,8 @@ public record ClusterStatus(
         SortedMap<String, Lsn> lostSlots,
         Optional<String> remote,
         Optional<Writer> writer,
-        Optional<Site> currentSite)
+        Optional<Site> currentSite,
+        SortedMap<String, LogicalSlot> unlistedSlots)
         implements ClusterStatusBuilder.With {
 
     /**
@@ -52,6 +54,9 @@ public record ClusterStatus(
         }
     }
 
+    /** What a logical slot decodes, and with which output plugin. */
+    public record LogicalSlot(String database, String plugin) {}
+
     /** For an ordinary cluster without lost slots. */
     public ClusterStatus(
             Optional<Lsn> leaderLsn, SortedMap<String, Lsn> slots, List<String> retainSlots) {
@@ -62,7 +67,8 @@ public record ClusterStatus(
                 new TreeMap<>(),
                 Optional.empty(),
                 Optional.empty(),
-                Optional.empty());
+                Optional.empty(),
+                new TreeMap<>());
     }
 
     public static final ClusterStatus NONE =
@@ -72,6 +78,7 @@ public record ClusterStatus(
         slots = Collections.unmodifiableSortedMap(new TreeMap<>(slots));
         retainSlots = List.copyOf(retainSlots);
         lostSlots = Collections.unmodifiableSortedMap(new TreeMap<>(lostSlots));
+        unlistedSlots = Collections.unmodifiableSortedMap(new TreeMap<>(unlistedSlots));
     }
 
     /** Returns a copy with the position of this leader. Another member's name is dropped. */

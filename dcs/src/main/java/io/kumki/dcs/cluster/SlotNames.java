@@ -34,13 +34,14 @@ public final class SlotNames {
         return name.length() > MAX_LENGTH ? name.substring(0, MAX_LENGTH) : name.toString();
     }
 
-    private static boolean isSlotName(String name) {
+    /** Whether PostgreSQL allows all its characters, and its length. */
+    public static boolean isSlotName(String name) {
         for (int i = 0; i < name.length(); i++) {
             if (!isAllowed(name.charAt(i))) {
                 return false;
             }
         }
-        return name.length() <= MAX_LENGTH;
+        return !name.isEmpty() && name.length() <= MAX_LENGTH;
     }
 
     private static boolean isAllowed(int point) {

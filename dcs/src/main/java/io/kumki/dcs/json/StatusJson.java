@@ -3,6 +3,7 @@ package io.kumki.dcs.json;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SlotNames;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,6 +21,8 @@ public final class StatusJson {
 
     /** An extension that Patroni ignores. */
     private static final String LOST = "lost_slots";
+
+    private static final String UNLISTED = "unlisted_slots";
 
     private static final String REMOTE = "standby_of";
 
@@ -42,6 +45,11 @@ public final class StatusJson {
         }
         status.currentSite().ifPresent(site -> fields.put(SITE, site.value()));
         put(fields, LOST, status.lostSlots());
+        if (!status.unlistedSlots().isEmpty()) {
+            Map<String, @Nullable Object> slots = new LinkedHashMap<>();
+            status.unlistedSlots().forEach((name, slot) -> slots.put(name, tree(slot)));
+            fields.put(UNLISTED, slots);
+        }
         status.remote().ifPresent(remote -> fields.put(REMOTE, remote));
         status.writer().ifPresent(writer -> fields.put(WRITER, tree(writer)));
         return fields;
@@ -53,6 +61,13 @@ public final class StatusJson {
         fields.put("system_identifier", writer.systemIdentifier());
         fields.put("timeline", (long) writer.timeline());
         writer.shutdownLsn().ifPresent(lsn -> fields.put(SHUTDOWN, lsn.bytes()));
+        return fields;
+    }
+
+    private static Map<String, @Nullable Object> tree(ClusterStatus.LogicalSlot slot) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        fields.put("database", slot.database());
+        fields.put("plugin", slot.plugin());
         return fields;
     }
 
@@ -105,7 +120,8 @@ public final class StatusJson {
                         Optional.ofNullable(fields.object().get(REMOTE)).map(Object::toString),
                         fields.map(WRITER)
                                 .flatMap(map -> writer(new JsonFields(map, fields.problems()))),
-                        fields.site(SITE)),
+                        fields.site(SITE),
+                        unlistedSlots(fields)),
                 fields.problems());
     }
 
@@ -136,6 +152,25 @@ public final class StatusJson {
             }
             case Object other -> fields.wrong(field, "an object", other);
         }
+        return slots;
+    }
+
+    /** A name becomes a directory's on each standby, so it must be one that PostgreSQL allows. */
+    private static SortedMap<String, ClusterStatus.LogicalSlot> unlistedSlots(JsonFields fields) {
+        SortedMap<String, ClusterStatus.LogicalSlot> slots = new TreeMap<>();
+        fields.map(UNLISTED)
+                .ifPresent(all ->
+                        all.forEach((name, value) -> {
+                            if (name instanceof String text
+                                    && SlotNames.isSlotName(text)
+                                    && value instanceof Map<?, ?> slot
+                                    && slot.get("database") instanceof String database
+                                    && slot.get("plugin") instanceof String plugin) {
+                                slots.put(text, new ClusterStatus.LogicalSlot(database, plugin));
+                            } else {
+                                fields.wrong(UNLISTED, "slots with a database and a plugin", all);
+                            }
+                        }));
         return slots;
     }
 

@@ -191,6 +191,21 @@ class WireJsonTest {
     }
 
     @Test
+    void a_status_describes_unlisted_slots_whose_names_are_valid() {
+        String text =
+                "{\"unlisted_slots\":{\"feed\":{\"database\":\"app\",\"plugin\":\"pgoutput\"}}}";
+        ClusterStatus status = StatusJson.read(text).value();
+
+        assertThat(status.unlistedSlots())
+                .containsExactly(
+                        Map.entry("feed", new ClusterStatus.LogicalSlot("app", "pgoutput")));
+        assertThat(StatusJson.write(status)).isEqualTo(text);
+        Parsed<ClusterStatus> invalid = StatusJson.read(text.replace("feed", "../feed"));
+        assertThat(invalid.value()).isEqualTo(ClusterStatus.NONE);
+        assertThat(invalid.problems()).hasSize(1);
+    }
+
+    @Test
     void a_status_names_its_writer() {
         ClusterStatus status =
                 ClusterStatus.NONE.withWriter(Optional.of(new ClusterStatus.Writer(A, "7001", 3)));

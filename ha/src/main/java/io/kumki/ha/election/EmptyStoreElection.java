@@ -8,6 +8,7 @@ import io.kumki.ha.keys.Requests;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.Slot;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.ha.model.Situation;
 import java.util.List;
@@ -75,7 +76,7 @@ final class EmptyStoreElection {
             Situation s, Answer.Standby standby, List<Member> asked) {
         SortedSet<String> missing = new TreeSet<>();
         standby.slots().stream()
-                .filter(slot -> !slot.logical())
+                .filter(slot -> !slot.logical() && slot.mark() != Slot.Mark.PLACEHOLDER)
                 .forEach(slot -> missing.add(slot.name()));
         if (!s.self().slots().used()
                 || s.settings().memberSlotsTtl().isZero()

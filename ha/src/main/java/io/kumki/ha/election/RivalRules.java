@@ -11,8 +11,8 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Ranking;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.PeerAnswer;
-import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.Situation;
+import io.kumki.ha.slots.LogicalSlots;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -137,12 +137,7 @@ final class RivalRules {
     }
 
     private static List<String> logicalSlots(Situation s, Predicate<String> condition) {
-        return s.self().slots().permanent().entrySet().stream()
-                .filter(slot -> slot.getValue() instanceof PermanentSlot.Logical)
-                .map(Map.Entry::getKey)
-                .filter(condition)
-                .sorted()
-                .toList();
+        return LogicalSlots.names(s).stream().filter(condition).toList();
     }
 
     private static Optional<String> weakness(Situation s) {

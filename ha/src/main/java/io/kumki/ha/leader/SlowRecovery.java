@@ -9,7 +9,7 @@ import io.kumki.ha.model.LocalServer.Postmaster;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.ha.model.Self;
 import io.kumki.ha.model.Situation;
-import io.kumki.ha.slots.PermanentSlots;
+import io.kumki.ha.slots.LogicalSlots;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -108,6 +108,6 @@ public final class SlowRecovery {
                                 standby.getKey(),
                                 answer.position().bytesBeyond(answer.replayedLsn()));
         return Estimates.handOver(replay).compareTo(recovery) < 0
-                && answer.readySlots().containsAll(PermanentSlots.logical(s).keySet());
+                && answer.readySlots().containsAll(LogicalSlots.names(s));
     }
 }

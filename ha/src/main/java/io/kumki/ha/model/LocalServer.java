@@ -349,7 +349,9 @@ public record LocalServer(
      * @param xmin whether a physical slot holds back vacuum
      * @param walStatus as PostgreSQL reports it, empty if unknown; {@code lost} means that the slot
      *     is useless
+     * @param mark whether Kumki made or manages it
      */
+    @RecordBuilder
     public record Slot(
             String name,
             boolean logical,
@@ -360,7 +362,21 @@ public record LocalServer(
             Lsn confirmedFlushLsn,
             boolean xmin,
             String walStatus,
-            Sync sync) {
+            Sync sync,
+            Mark mark)
+            implements LocalServerSlotBuilder.With {
+
+        /** What Kumki has noted in the slot's directory. */
+        public enum Mark {
+            /** The slot is a user's. */
+            NONE,
+            /** A member's slot, or a listed physical one. */
+            PHYSICAL,
+            /** A logical slot that survives a change of leader. On a standby, it is a copy. */
+            LOGICAL,
+            /** It occupies the name of a logical slot that this server lacks. */
+            PLACEHOLDER
+        }
 
         /** The slot's part in PostgreSQL's own synchronisation of slots, since version 17. */
         public enum Sync {

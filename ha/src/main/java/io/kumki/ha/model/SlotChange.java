@@ -13,6 +13,9 @@ public sealed interface SlotChange {
     /** A logical slot, on a primary. */
     record CreateLogical(String name, String database, String plugin) implements SlotChange {}
 
+    /** A physical slot without WAL, which keeps a consumer from creating its lost slot again. */
+    record CreatePlaceholder(String name) implements SlotChange {}
+
     /** Only an inactive slot is dropped, of either kind. */
     record Drop(String name) implements SlotChange {}
 

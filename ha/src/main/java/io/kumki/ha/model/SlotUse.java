@@ -10,7 +10,7 @@ import java.util.TreeSet;
 
 /**
  * What this member remembers of its server's slots. A slot of a member or of the configuration is
- * dropped with its owner, any other after a long idle time.
+ * dropped with its owner. If an earlier agent saw that owner, it goes after a long idle time.
  *
  * @param owned slots here that have or had an owner since this agent began
  * @param idle the others that aren't in use

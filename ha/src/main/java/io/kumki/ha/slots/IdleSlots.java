@@ -17,7 +17,11 @@ public final class IdleSlots {
 
     public static SlotsMemory observe(Situation s) {
         SlotsMemory known =
-                s.memory().slots().withUse(refresh(s)).withMatched(LogicalSlots.matched(s));
+                s.memory()
+                        .slots()
+                        .withUse(refresh(s))
+                        .withMatched(LogicalSlots.matched(s))
+                        .withPublished(UnlistedSlots.observe(s));
         return s.iHoldKey() || s.etcdSilent() ? known : known.withSeenNanos(new TreeMap<>());
     }
 

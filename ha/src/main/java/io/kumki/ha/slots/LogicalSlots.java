@@ -13,11 +13,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * Permanent logical slots: created on the primary, copied to standbys that may lead, and advanced
- * there with what the consumer confirmed.
+ * there with what the consumer confirmed. The copies of {@link UnlistedSlots} advance in the same
+ * way.
  */
 public final class LogicalSlots {
 
@@ -136,6 +139,14 @@ public final class LogicalSlots {
         missing.putAll(PermanentSlots.logical(s));
         missing.keySet().retainAll(s.cluster().status().slots().keySet());
         SlotPlan.slots(s).forEach(slot -> missing.remove(slot.name()));
+        missing.putAll(UnlistedSlots.due(s));
         return missing;
+    }
+
+    /** The logical slots that a new leader should have, whether they are listed or not. */
+    public static SortedSet<String> names(Situation s) {
+        SortedSet<String> names = new TreeSet<>(PermanentSlots.configuredLogical(s).keySet());
+        names.addAll(s.cluster().status().unlistedSlots().keySet());
+        return names;
     }
 }

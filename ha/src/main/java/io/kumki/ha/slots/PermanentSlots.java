@@ -41,14 +41,17 @@ public final class PermanentSlots {
         return names;
     }
 
+    /** Logical ones, if this server can have them. */
+    static SortedMap<String, PermanentSlot.Logical> logical(Situation s) {
+        return keepsLogical(s) ? configuredLogical(s) : new TreeMap<>();
+    }
+
     /**
-     * Logical ones. Only a server that streams all the way from the primary can have them: its own
+     * Only a server that streams all the way from the primary can have logical slots: its own
      * physical slot there holds back the catalog rows they need.
      */
-    public static SortedMap<String, PermanentSlot.Logical> logical(Situation s) {
-        return s.self().tags().nofailover() || s.followsRemote() || withoutStream(s)
-                ? new TreeMap<>()
-                : configuredLogical(s);
+    static boolean keepsLogical(Situation s) {
+        return !s.self().tags().nofailover() && !s.followsRemote() && !withoutStream(s);
     }
 
     /** All logical ones, whether this server can have them or not. */

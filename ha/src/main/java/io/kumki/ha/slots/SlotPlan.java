@@ -29,9 +29,8 @@ import java.util.regex.Pattern;
  *
  * <p>Every server keeps the permanent slots and one for each other member, so that no WAL is
  * missing after a failover. A standby advances them to the leader's published positions, never past
- * its own replay. A slot is dropped with its owner, or after a long idle time if it never had one.
- * Ignored slots stay. So does an unowned logical slot on the primary, because its consumer would
- * need a new copy of the data.
+ * its own replay. A slot is dropped with its owner. Ignored slots stay, and so does each slot that
+ * a user has made. {@link UnlistedSlots} has the rules for their copies.
  */
 public final class SlotPlan {
 
@@ -64,8 +63,8 @@ public final class SlotPlan {
                 changes.add(
                         new SlotChange.Report(
                                 slot.name(),
-                                "this logical slot has been unused for a long time and keeps WAL: drop it with"
-                                        + " pg_drop_replication_slot, or list it in ignore_slots"));
+                                "this slot has been unused for a long time and keeps WAL: start its consumer,"
+                                        + " or drop it with pg_drop_replication_slot"));
             }
         }
         SortedMap<String, Member> cascading = cascading(s);
@@ -81,6 +80,7 @@ public final class SlotPlan {
         }
         logical.forEach(
                 (name, slot) -> changes.addAll(LogicalSlots.change(s, name, slot, present)));
+        changes.addAll(UnlistedSlots.changes(s, present));
         return List.copyOf(changes);
     }
 
@@ -175,12 +175,19 @@ public final class SlotPlan {
     }
 
     private static boolean ownerless(Situation s, LocalServer.Slot slot) {
-        boolean hadOwner = s.memory().slots().use().owned().contains(slot.name());
-        return hadOwner || idle(s, slot) && !(slot.logical() && leads(s));
+        return s.memory().slots().use().owned().contains(slot.name())
+                || switch (slot.mark()) {
+                    case NONE -> false;
+                    case PHYSICAL -> idle(s, slot);
+                    case LOGICAL, PLACEHOLDER ->
+                            s.server().standby()
+                                    && UnlistedSlots.isObsolete(s, slot, idle(s, slot));
+                };
     }
 
     private static boolean idleForLong(Situation s, LocalServer.Slot slot) {
-        return slot.logical() && !untouchable(s, slot) && idle(s, slot);
+        boolean ofUser = slot.mark() == LocalServer.Slot.Mark.NONE || slot.logical() && leads(s);
+        return ofUser && !slot.restartLsn().isZero() && !untouchable(s, slot) && idle(s, slot);
     }
 
     private static boolean idle(Situation s, LocalServer.Slot slot) {
@@ -198,7 +205,7 @@ public final class SlotPlan {
         return s.iHoldKey() && s.server().primary();
     }
 
-    private static boolean ignored(Situation s, LocalServer.Slot slot) {
+    static boolean ignored(Situation s, LocalServer.Slot slot) {
         for (IgnoredSlot ignored : s.self().slots().ignored()) {
             if (ignored.matches(slot)) {
                 return true;
@@ -274,6 +281,7 @@ public final class SlotPlan {
      */
     public static ClusterStatus status(Situation s) {
         SortedMap<String, Lsn> positions = new TreeMap<>();
+        SortedMap<String, ClusterStatus.LogicalSlot> unlisted = new TreeMap<>();
         boolean ofMembers = !s.settings().memberSlotsTtl().isZero();
         if (s.self().slots().used()) {
             SortedSet<String> wanted = ofMembers ? wanted(s) : PermanentSlots.physical(s);
@@ -289,21 +297,29 @@ public final class SlotPlan {
                     positions.put(slot.name(), slot.restartLsn());
                 }
             }
+            for (LocalServer.Slot slot : UnlistedSlots.served(s)) {
+                positions.put(slot.name(), slot.confirmedFlushLsn());
+                unlisted.put(
+                        slot.name(), new ClusterStatus.LogicalSlot(slot.database(), slot.plugin()));
+            }
             if (ofMembers || !s.self().slots().permanent().isEmpty()) {
                 positions.put(SlotNames.of(s.me()), s.position());
             }
         }
+        SortedMap<String, Lsn> lost = LogicalSlots.lost(s);
+        lost.putAll(UnlistedSlots.lost(s));
         return new ClusterStatus(
                 Optional.of(s.position()),
                 positions,
                 List.copyOf(s.memory().slots().seenNanos().keySet()),
-                LogicalSlots.lost(s),
+                lost,
                 remote(s),
                 writer(s),
-                s.self().site());
+                s.self().site(),
+                unlisted);
     }
 
-    private static Optional<ClusterStatus.Writer> writer(Situation s) {
+    static Optional<ClusterStatus.Writer> writer(Situation s) {
         return s.server()
                 .control()
                 .filter(_ -> s.server().primary())

@@ -249,7 +249,8 @@ class PermanentSlotsTest {
                 new Lsn(940),
                 false,
                 "lost",
-                Slot.Sync.NONE);
+                Slot.Sync.NONE,
+                Slot.Mark.NONE);
     }
 
     @Test
@@ -303,7 +304,8 @@ class PermanentSlotsTest {
                 new Lsn(900),
                 false,
                 "reserved",
-                sync);
+                sync,
+                Slot.Mark.NONE);
     }
 
     @Test
@@ -386,6 +388,7 @@ class PermanentSlotsTest {
                 new Lsn(confirmed),
                 false,
                 "reserved",
-                Slot.Sync.NONE);
+                Slot.Sync.NONE,
+                Slot.Mark.NONE);
     }
 }

@@ -46,7 +46,7 @@ class SlotPlanTest {
 
     @Test
     void noneOfNobodyIsKeptUnlessConfiguredUsedOrPaused() {
-        Slot strange = slot("strange", false, 900, false, "");
+        Slot strange = slot("strange", false, 900, false, "").withMark(Slot.Mark.PHYSICAL);
         Slot kept = slot("keepme", false, 900, false, "");
         Slot used = slot("used", true, 900, false, "");
         assertThat(afterHalfAnHour(standby(), 900, N1, N3, strange, kept, used))
@@ -60,13 +60,21 @@ class SlotPlanTest {
 
     /** Such as the one of a subscription: its consumer would have to copy all data again. */
     @Test
-    void aLogicalSlotThatSomebodyMadeStaysOnThePrimary() {
+    void aSlotThatAUserMadeIsOnlyReported() {
         Slot feed = logical("feed");
         assertThat(afterHalfAnHour(leader(), 900, N3, feed))
                 .hasAtLeastOneElementOfType(SlotChange.Report.class)
                 .doesNotHaveAnyElementsOfTypes(SlotChange.Drop.class);
-        assertThat(afterHalfAnHour(standby(), 900, N1, N3, feed))
-                .contains(new SlotChange.Drop("feed"));
+        assertThat(
+                        afterHalfAnHour(
+                                standby(),
+                                900,
+                                N1,
+                                N3,
+                                feed,
+                                slot("barman", false, 900, false, "")))
+                .hasSize(2)
+                .hasOnlyElementsOfType(SlotChange.Report.class);
     }
 
     /** Its own connection holds it, though PostgreSQL calls the slot inactive. */
@@ -318,7 +326,8 @@ class SlotPlanTest {
                 new Lsn(900),
                 false,
                 "reserved",
-                Slot.Sync.NONE);
+                Slot.Sync.NONE,
+                Slot.Mark.NONE);
     }
 
     private static ClusterStatus positions(long n3) {

@@ -184,15 +184,15 @@ public final class LocalFacts {
                 : Losses.ofSlots(
                         primary,
                         SlotDefinitions.policy(config.get().values(), postgres.get().useSlots()),
-                        this::syncedSlots);
+                        this::copiedSlots);
     }
 
-    private List<String> syncedSlots() {
+    private List<String> copiedSlots() {
         return cluster().stream()
                 .flatMap(known -> known.members().values().stream())
                 .filter(member -> member.streams() && !member.tags().nofailover())
                 .flatMap(member -> PeerTests.of(postgres.get(), member).stream())
-                .flatMap(standby -> standby.syncedSlots().stream())
+                .flatMap(standby -> standby.copiedSlots().stream())
                 .toList();
     }
 

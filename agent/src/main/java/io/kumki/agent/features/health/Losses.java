@@ -12,6 +12,7 @@ import io.kumki.health.Finding;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.UnloggedTables;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
@@ -76,65 +77,71 @@ final class Losses {
     /**
      * A slot in {@code ignore_slots} is known to the operator, so it is only a note.
      *
-     * @param synced the slots of which a standby that may lead has a lasting copy. It is asked only
-     *     if there is a failover slot
+     * @param copies the slots of which a standby that may lead has a lasting copy. It is asked only
+     *     if there is an unlisted slot
      */
     static List<Finding> ofSlots(
-            Connection primary, SlotPolicy policy, Supplier<List<String>> synced)
+            Connection primary, SlotPolicy policy, Supplier<List<String>> copies)
             throws SQLException {
-        List<String> failover =
-                Sql.column(
-                        primary,
-                        "SELECT name FROM ("
-                                + LOGICAL_SLOTS
-                                + ") s (name, database, plugin, failover) WHERE failover");
-        List<String> copied = failover.isEmpty() ? List.of() : synced.get();
-        return Sql.rows(
-                        primary,
-                        row ->
-                                new Slot(
-                                        row.getString(1),
-                                        true,
-                                        row.getString(2),
-                                        row.getString(3),
-                                        false,
-                                        Lsn.ZERO,
-                                        Lsn.ZERO,
-                                        false,
-                                        "",
-                                        Slot.Sync.NONE),
-                        LOGICAL_SLOTS)
-                .stream()
-                .filter(slot -> !copied.contains(slot.name()))
-                .filter(slot ->
-                        !policy.used()
-                                || !(policy.permanent().get(slot.name())
-                                        instanceof PermanentSlot.Logical))
-                .map(slot -> {
-                    String problem =
-                            "a change of leader loses the logical slot "
-                                    + slot.name()
-                                    + ", so its consumer would miss changes";
-                    String remedy =
-                            failover.contains(slot.name())
-                                    ? "No standby shows it as synced. Set sync_replication_slots and hot_standby_feedback to on, and let its consumer advance."
-                                    : policy.used()
-                                            ? "To keep it, run kumkictl edit-config -s 'slots.%s={type: logical, database: %s, plugin: %s}'."
-                                                    .formatted(
-                                                            slot.name(),
-                                                            inYaml(slot.database()),
-                                                            inYaml(slot.plugin()))
-                                            : "To keep it, set postgresql.use_slots to true, and list it in slots.";
-                    return (policy.ignored().stream().anyMatch(entry -> entry.matches(slot))
-                                    ? Check.slots.note(problem, remedy)
-                                    : Check.slots.warning(problem, remedy))
-                            .openly("a change of leader loses a logical slot");
-                })
+        List<Slot> unlisted =
+                Sql.rows(primary, Losses::slot, LOGICAL_SLOTS).stream()
+                        .filter(slot ->
+                                !policy.used()
+                                        || !(policy.permanent().get(slot.name())
+                                                instanceof PermanentSlot.Logical))
+                        .toList();
+        List<String> copied = unlisted.isEmpty() ? List.of() : copies.get();
+        return unlisted.stream()
+                .filter(slot -> !copied.contains(slot.name()) || isNeverCopied(slot, policy))
+                .map(slot -> loss(slot, policy))
                 .toList();
     }
 
-    /** Quotes a name for YAML that stands within the single quotes of a shell. */
-    private static String inYaml(String name) {
-        return '"' + name.replace("\\", "\\\\").replace("\"", "\\\"").replace("'", "\\x27") + '"';
+    private static Slot slot(ResultSet row) throws SQLException {
+        return new Slot(
+                row.getString(1),
+                true,
+                row.getString(2),
+                row.getString(3),
+                false,
+                Lsn.ZERO,
+                Lsn.ZERO,
+                false,
+                "",
+                row.getBoolean(4) ? Slot.Sync.FAILOVER : Slot.Sync.NONE,
+                Slot.Mark.NONE);
+    }
+
+    /** A standby's slot of that name is then left from its time as the primary. */
+    private static boolean isNeverCopied(Slot slot, SlotPolicy policy) {
+        return slot.sync() == Slot.Sync.NONE && (!policy.used() || isIgnored(slot, policy));
+    }
+
+    private static boolean isIgnored(Slot slot, SlotPolicy policy) {
+        return policy.ignored().stream().anyMatch(entry -> entry.matches(slot));
+    }
+
+    private static Finding loss(Slot slot, SlotPolicy policy) {
+        String problem =
+                "a change of leader loses the logical slot "
+                        + slot.name()
+                        + ", so its consumer would need a new copy of the data";
+        String remedy = remedy(slot, policy);
+        return (isIgnored(slot, policy)
+                        ? Check.slots.note(problem, remedy)
+                        : Check.slots.warning(problem, remedy))
+                .openly("a change of leader loses a logical slot");
+    }
+
+    private static String remedy(Slot slot, SlotPolicy policy) {
+        if (slot.sync() == Slot.Sync.FAILOVER) {
+            return "No standby shows it as synced. Set sync_replication_slots and hot_standby_feedback to on, and let its consumer advance.";
+        }
+        if (!policy.used()) {
+            return "To keep it, set postgresql.use_slots to true.";
+        }
+        return isIgnored(slot, policy)
+                ? "To keep it, remove its entry from ignore_slots."
+                : "No standby has copied it yet. If that takes over two minutes, their logs say why.";
     }
 }

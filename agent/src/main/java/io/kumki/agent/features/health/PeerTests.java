@@ -68,16 +68,17 @@ record PeerTests(PostgresConfig config, String member, UrlPlace place, String da
      * The failover slots that this standby could serve after its promotion. One that can't be asked
      * shows none.
      */
-    List<String> syncedSlots() {
+    List<String> copiedSlots() {
         try (Connection there = PgConnections.open(as(config.rewindRole()), SQL_LIMIT)) {
             return Sql.column(
                     there,
-                    "SELECT slot_name FROM pg_replication_slots WHERE synced AND NOT temporary AND invalidation_reason IS NULL");
+                    "SELECT slot_name FROM pg_replication_slots s, to_jsonb(s) j WHERE slot_type = 'logical' AND NOT temporary"
+                            + " AND j ->> 'invalidation_reason' IS NULL AND j ->> 'failover' IS NOT DISTINCT FROM j ->> 'synced'");
         } catch (SQLException e) {
             LOG.atWarn()
                     .addKeyValue("member", member)
                     .addKeyValue("error", Sql.message(e))
-                    .log("can't ask a standby for its copies of the failover slots");
+                    .log("can't ask a standby for its copies of the logical slots");
             return List.of();
         }
     }

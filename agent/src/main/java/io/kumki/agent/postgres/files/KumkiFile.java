@@ -47,6 +47,11 @@ public enum KumkiFile {
             Place.INSIDE,
             "A container's server may run without etcd.",
             "no. The server would then need a cluster"),
+    SLOT_MARK(
+            "kumki.slot",
+            Place.INSIDE,
+            "In a directory below `pg_replslot`: Kumki manages that slot, and may drop it.",
+            "no. An unused slot could then keep WAL indefinitely"),
     START_LOG(
             "kumki-start.log",
             Place.INSIDE,

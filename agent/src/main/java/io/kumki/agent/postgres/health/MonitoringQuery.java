@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.health;
 
+import io.kumki.agent.postgres.files.SlotMarkFile;
 import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.dcs.cluster.Lsn;
@@ -120,7 +121,8 @@ public final class MonitoringQuery {
                   (SELECT json_agg(json_build_object('slot_name', slot_name, 'slot_type', slot_type,
                      'database', (pg_identify_object_as_address('pg_database'::regclass, datoid, 0)).object_names[1], 'plugin', plugin,
                      'active', active, 'restart', pg_wal_lsn_diff(restart_lsn, '0/0'),
-                     'confirmed', pg_wal_lsn_diff(confirmed_flush_lsn, '0/0'), 'xmin', xmin IS NOT NULL OR slot_type = 'physical' AND catalog_xmin IS NOT NULL%3$s))
+                     'confirmed', pg_wal_lsn_diff(confirmed_flush_lsn, '0/0'), 'xmin', xmin IS NOT NULL OR slot_type = 'physical' AND catalog_xmin IS NOT NULL,
+                     'mark', %6$s%3$s))
                      FROM pg_get_replication_slots() WHERE NOT temporary%4$s) AS slots,
                   (SELECT json_agg(json_build_object('usename', pg_get_userbyid(usesysid), 'application_name', application_name,
                      'client_addr', host(client_addr), 'state', sender.state, 'sync_state', sync_state,
@@ -131,7 +133,13 @@ public final class MonitoringQuery {
                 FROM (SELECT pg_is_in_recovery() AS recovery) r
                   LEFT JOIN pg_stat_get_wal_receiver() w ON w.pid IS NOT NULL
                 """
-                        .formatted(TIME, written, wal + sync, synced, IN_TRANSACTION);
+                        .formatted(
+                                TIME,
+                                written,
+                                wal + sync,
+                                synced,
+                                IN_TRANSACTION,
+                                SlotMarkFile.SQL);
     }
 
     /**
@@ -285,7 +293,8 @@ public final class MonitoringQuery {
                                 new Lsn(slot.number("confirmed")),
                                 slot.flag("xmin"),
                                 slot.text("wal_status"),
-                                Slot.Sync.valueOf(slot.optional("sync").orElse("NONE"))));
+                                Slot.Sync.valueOf(slot.optional("sync").orElse("NONE")),
+                                SlotMarkFile.parse(slot.text("mark"))));
     }
 
     private static List<Sender> senders(@Nullable String json) throws SQLException {

@@ -4,6 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.GeneratedConf;
+import io.kumki.agent.postgres.files.SlotMarkFile;
 import io.kumki.agent.postgres.files.SpareRoom;
 import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.sql.PgPass;
@@ -16,6 +17,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -277,6 +279,10 @@ public final class ConfigFiles {
         // the last value counts, so the included file overrides these
         text.append(GeneratedConf.lines(installation.config().defaults()));
         text.append(GeneratedConf.lines(PluginList.defaults(installation, before)));
+        if (SlotMarkFile.anyLogical(installation.dataDir())) {
+            // a copied slot needs the catalog rows that its consumer hasn't read yet
+            text.append(GeneratedConf.lines(new TreeMap<>(Map.of("hot_standby_feedback", "on"))));
+        }
         include()
                 .ifPresent(file ->
                         text.append("include ").append(GeneratedConf.quoted(file)).append('\n'));

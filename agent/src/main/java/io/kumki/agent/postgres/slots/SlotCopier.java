@@ -1,11 +1,13 @@
 package io.kumki.agent.postgres.slots;
 
 import io.kumki.agent.postgres.files.KumkiFile;
+import io.kumki.agent.postgres.files.SlotMarkFile;
 import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.Slot.Mark;
 import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.Upstream;
 import java.io.IOException;
@@ -216,21 +218,28 @@ final class SlotCopier {
         return same;
     }
 
-    /** The server must be stopped. A slot that is there is left alone. */
+    /**
+     * The server must be stopped. A slot that is there is left alone, unless it is a placeholder.
+     */
     static void write(Path dataDir, Map<String, Copy> copies) throws IOException {
         Path slots = dataDir.resolve("pg_replslot");
         for (Map.Entry<String, Copy> copy : copies.entrySet()) {
             Path directory = slots.resolve(copy.getKey());
-            if (Files.exists(directory)) {
+            boolean placeholder = SlotMarkFile.read(dataDir, copy.getKey()) == Mark.PLACEHOLDER;
+            if (Files.exists(directory) && !placeholder) {
                 continue;
             }
             if (copy.getValue().snapshot().isPresent()) {
                 write(dataDir, copy.getValue().snapshot().get());
             }
             Path draft = slots.resolve(copy.getKey() + ".tmp");
+            if (placeholder) {
+                AtomicFiles.rename(directory, draft);
+            }
             Files.createDirectories(draft);
             Files.setPosixFilePermissions(draft, Files.getPosixFilePermissions(slots));
             write(dataDir, draft.resolve("state"), copy.getValue().state());
+            SlotMarkFile.write(dataDir, copy.getKey() + ".tmp", Mark.LOGICAL);
             AtomicFiles.flush(draft);
             AtomicFiles.rename(draft, directory);
         }

@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.slots;
 
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.SlotMarkFile;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
@@ -8,6 +9,7 @@ import io.kumki.common.sql.Sql;
 import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.Upstream;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -25,6 +27,9 @@ import java.util.TreeSet;
 public final class SlotCopy {
 
     private static final Duration STATEMENT_LIMIT = Duration.ofSeconds(2);
+
+    private static final String FEEDBACK_REFUSED =
+            "SELECT FROM pg_settings WHERE name = 'hot_standby_feedback' AND setting = 'off' AND source <> 'default'";
 
     private final ServerSetup installation;
     private final SortedSet<String> withoutLog = new TreeSet<>();
@@ -45,13 +50,24 @@ public final class SlotCopy {
     public Optional<OperationResult> prepare(
             Upstream primary, SortedMap<String, PermanentSlot.Logical> wanted) throws IOException {
         Path dataDir = installation.dataDir();
-        try {
-            places = places();
+        try (Connection connection =
+                PgConnections.open(
+                        PgConnections.Target.local(installation.config(), "slots"),
+                        STATEMENT_LIMIT)) {
+            places = places(connection);
+            if (Sql.exists(connection, FEEDBACK_REFUSED)) {
+                return failed(
+                        "hot_standby_feedback is set to off, so a copy of "
+                                + wanted.keySet()
+                                + " would be unusable. Remove that setting, or list the slots in ignore_slots");
+            }
         } catch (SQLException e) {
             return failed(
                     "this server can't be asked for its max_replication_slots: " + message(e));
         }
-        if (SlotCopier.room(dataDir, places) == 0) {
+        if (SlotCopier.room(dataDir, places) == 0
+                && wanted.keySet().stream()
+                        .noneMatch(name -> Files.exists(SlotMarkFile.directory(dataDir, name)))) {
             return failed(noRoomFor(wanted.keySet()));
         }
         try {
@@ -110,18 +126,13 @@ public final class SlotCopy {
      * The smaller of the running and the configured value, because a failed start falls back to the
      * running one.
      */
-    private int places() throws SQLException {
-        try (Connection connection =
-                PgConnections.open(
-                        PgConnections.Target.local(installation.config(), "slots"),
-                        STATEMENT_LIMIT)) {
-            int running = number(Sql.value(connection, "SHOW max_replication_slots").orElse(""), 0);
-            return Math.min(
-                    running,
-                    number(
-                            installation.parameters().getOrDefault("max_replication_slots", ""),
-                            running));
-        }
+    private int places(Connection connection) throws SQLException {
+        int running = number(Sql.value(connection, "SHOW max_replication_slots").orElse(""), 0);
+        return Math.min(
+                running,
+                number(
+                        installation.parameters().getOrDefault("max_replication_slots", ""),
+                        running));
     }
 
     private static int number(String text, int otherwise) {

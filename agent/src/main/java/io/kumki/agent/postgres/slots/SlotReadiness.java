@@ -55,6 +55,7 @@ public final class SlotReadiness {
     private final SortedMap<String, Integer> remembered = new TreeMap<>();
     private @Nullable ProcessIdentity server;
     private @Nullable Holder holder;
+    private boolean feedbackBlamed;
     private volatile SortedMap<String, Boolean> ready = new TreeMap<>();
 
     /** Where catalog rows are held back for this server, and by which slot. */
@@ -146,13 +147,14 @@ public final class SlotReadiness {
         }
     }
 
-    private static void blameFeedback(Connection local) throws SQLException {
+    private void blameFeedback(Connection local) throws SQLException {
         boolean feedback = Sql.value(local, "SHOW hot_standby_feedback").equals(Optional.of("on"));
-        if (!feedback) {
+        if (!feedback && !feedbackBlamed) {
             LOG.atError()
                     .log(
                             "logical slots can't become safe for a promotion: hot_standby_feedback is off; switch it on");
         }
+        feedbackBlamed = !feedback;
     }
 
     private static boolean begins(Connection local, String name) throws SQLException {

@@ -1,13 +1,16 @@
 package io.kumki.agent.postgres.slots;
 
 import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.files.SlotMarkFile;
 import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.ServerProcess;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.background.Background;
 import io.kumki.common.sql.Sql;
+import io.kumki.ha.model.LocalServer.Slot.Mark;
 import io.kumki.ha.model.SlotChange;
+import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -31,7 +34,7 @@ public final class SlotReconciler {
     public static final Duration STATEMENT_LIMIT = Duration.ofSeconds(10);
 
     private static final String CREATE =
-            "SELECT pg_create_physical_replication_slot(?, true) WHERE NOT EXISTS"
+            "SELECT pg_create_physical_replication_slot(?, ?::boolean) WHERE NOT EXISTS"
                     + " (SELECT FROM pg_replication_slots WHERE slot_name = ?)";
     private static final String DROP =
             "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots"
@@ -163,7 +166,9 @@ public final class SlotReconciler {
     }
 
     private static boolean creates(SlotChange change) {
-        return change instanceof SlotChange.Create || change instanceof SlotChange.CreateLogical;
+        return change instanceof SlotChange.Create
+                || change instanceof SlotChange.CreateLogical
+                || change instanceof SlotChange.CreatePlaceholder;
     }
 
     /**
@@ -216,7 +221,8 @@ public final class SlotReconciler {
 
     private boolean apply(Connection jdbc, SlotChange change) throws SQLException {
         return switch (change) {
-            case SlotChange.Create(String name) -> Sql.exists(jdbc, CREATE, name, name);
+            case SlotChange.Create(String name) -> Sql.exists(jdbc, CREATE, name, true, name);
+            case SlotChange.CreatePlaceholder(String name) -> createPlaceholder(jdbc, name);
             case SlotChange.Drop(String name) -> drop(jdbc, name);
             case SlotChange.Advance(String name, var to) ->
                     Sql.exists(jdbc, ADVANCE, to.toString(), name, to.toString());
@@ -232,8 +238,8 @@ public final class SlotReconciler {
                             .addKeyValue("lsn", now)
                             .log(
                                     "logical slot is lost: its consumer has the changes up to \"confirmed\", and a new"
-                                            + " slot would begin at \"lsn\". Copy the consumer's data again, and make"
-                                            + " the slot again by removing it from \"slots\" and adding it back");
+                                            + " slot would begin at \"lsn\". Copy the consumer's data again. For a new slot,"
+                                            + " remove it from \"slots\" and add it back, or drop an unlisted one with pg_drop_replication_slot");
                 }
                 yield false;
             }
@@ -258,16 +264,27 @@ public final class SlotReconciler {
         };
     }
 
+    private boolean createPlaceholder(Connection jdbc, String name) throws SQLException {
+        if (!Sql.exists(jdbc, CREATE, name, false, name)) {
+            return false;
+        }
+        try {
+            SlotMarkFile.write(installation.dataDir(), name, Mark.PLACEHOLDER);
+        } catch (IOException e) {
+            throw new SQLException("the placeholder can't be marked: " + e, e);
+        }
+        return true;
+    }
+
     /** Logs the reason, for an operator who misses the slot. */
     private static boolean drop(Connection jdbc, String name) throws SQLException {
         if (!Sql.exists(jdbc, DROP, name)) {
             return false;
         }
-        LOG.atWarn()
+        LOG.atInfo()
                 .addKeyValue("slot", name)
                 .log(
-                        "replication slot dropped: no member and no setting needs it, or it was lost; to keep one"
-                                + " like it, list it in \"slots\" or \"ignore_slots\"");
+                        "replication slot dropped: its member, its entry in \"slots\" or its original on the primary is gone, it was lost, or it was a copy that kept too much WAL");
         return true;
     }
 

@@ -2,9 +2,11 @@ package io.kumki.agent.postgres.slots;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.postgres.files.SlotMarkFile;
 import io.kumki.agent.postgres.slots.SlotCopier.Copy;
 import io.kumki.agent.postgres.slots.SlotCopier.DecodingSnapshot;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.ha.model.LocalServer.Slot.Mark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -47,7 +49,10 @@ class SlotCopierTest {
         SlotCopier.write(data, Map.of("feed", copy(Optional.of("0-AB.snap"))));
         assertThat(files())
                 .containsExactly(
-                        "PG_VERSION", "pg_logical/snapshots/0-AB.snap", "pg_replslot/feed/state");
+                        "PG_VERSION",
+                        "pg_logical/snapshots/0-AB.snap",
+                        "pg_replslot/feed/kumki.slot",
+                        "pg_replslot/feed/state");
         Path snapshot = data.resolve("pg_logical/snapshots/0-AB.snap");
         assertThat(snapshot).hasBinaryContent(SNAPSHOT);
         assertThat(data.resolve("pg_replslot/feed/state")).hasBinaryContent(STATE);
@@ -63,8 +68,23 @@ class SlotCopierTest {
                 data,
                 Map.of("feed", copy(Optional.empty()), "mine", copy(Optional.of("0-AB.snap"))));
         assertThat(files())
-                .containsExactly("PG_VERSION", "pg_replslot/feed/state", "pg_replslot/mine/state");
+                .containsExactly(
+                        "PG_VERSION",
+                        "pg_replslot/feed/kumki.slot",
+                        "pg_replslot/feed/state",
+                        "pg_replslot/mine/state");
         assertThat(data.resolve("pg_replslot/mine/state")).hasContent("own");
+    }
+
+    @Test
+    void aPlaceholderIsReplaced() throws IOException {
+        Files.createDirectories(data.resolve("pg_replslot/feed"));
+        Files.writeString(data.resolve("pg_replslot/feed/state"), "of a physical slot");
+        SlotMarkFile.write(data, "feed", Mark.PLACEHOLDER);
+        assertThat(SlotMarkFile.anyLogical(data)).isFalse();
+        SlotCopier.write(data, Map.of("feed", copy(Optional.empty())));
+        assertThat(data.resolve("pg_replslot/feed/state")).hasBinaryContent(STATE);
+        assertThat(SlotMarkFile.anyLogical(data)).isTrue();
     }
 
     @Test
@@ -75,7 +95,10 @@ class SlotCopierTest {
         SlotCopier.write(data, Map.of("feed", copy(Optional.of("0-AB.snap"))));
         assertThat(files())
                 .containsExactly(
-                        "PG_VERSION", "pg_logical/snapshots/0-AB.snap", "pg_replslot/feed/state");
+                        "PG_VERSION",
+                        "pg_logical/snapshots/0-AB.snap",
+                        "pg_replslot/feed/kumki.slot",
+                        "pg_replslot/feed/state");
         assertThat(data.resolve("pg_replslot/feed/state")).hasBinaryContent(STATE);
     }
 

@@ -146,10 +146,10 @@ public record AdoptionPlan(Bundle bundle, DebianServer debian, ExistingServer se
                                             server.texts("unloggedIn"), debian::unloggedTables),
                                     UnloggedTables.REMEDY));
         }
-        if (!server.texts("slots").isEmpty()) {
+        if (!server.texts("physicalSlots").isEmpty()) {
             warnings.add(
-                    "these slots stay on this machine, so their consumers can't follow a failover: %s. See docs/options/slots.md."
-                            .formatted(String.join(", ", server.texts("slots"))));
+                    "these physical slots stay on this machine, so their consumers can't follow a failover: %s. See docs/options/slots.md."
+                            .formatted(String.join(", ", server.texts("physicalSlots"))));
         }
         return warnings;
     }

@@ -77,7 +77,6 @@ final class Inheriting {
                 secrets,
                 rules(HbaLine.parse(server.text("accessFile")), cluster),
                 HbaLine.parse(server.text("identFile")).stream().map(HbaLine::toString).toList(),
-                server.texts("slots"),
                 replaced);
     }
 

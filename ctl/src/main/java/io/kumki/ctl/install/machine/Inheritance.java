@@ -15,7 +15,6 @@ import java.util.stream.Collectors;
  *     these stay in {@code postgresql.auto.conf}, which the other members get with their copy
  * @param accessRules they come before the cluster's rules, so each keeps its effect
  * @param userMaps the lines of {@code pg_ident.conf}
- * @param slots the names of its replication slots, which the agent must leave alone
  * @param replaced the names of the operator's settings that the cluster has other values for
  */
 public record Inheritance(
@@ -23,7 +22,6 @@ public record Inheritance(
         SortedMap<String, String> secrets,
         List<String> accessRules,
         List<String> userMaps,
-        List<String> slots,
         List<String> replaced) {
 
     /** With these methods, a rule admits the cluster's own roles too. */

@@ -266,11 +266,6 @@ public record MachineFiles(
             if (!old.userMaps().isEmpty()) {
                 server.put("pg_ident", old.userMaps());
             }
-            if (!old.slots().isEmpty()) {
-                shared.put(
-                        "ignore_slots",
-                        old.slots().stream().map(name -> Map.of("name", name)).toList());
-            }
         });
         if (sharesRules()) {
             rules.addAll(ClusterAccessRules.of(bundle));

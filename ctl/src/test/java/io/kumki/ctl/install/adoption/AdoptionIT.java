@@ -85,7 +85,7 @@ class AdoptionIT {
         assertThat(again.inheritance().accessRules()).contains("local all all trust");
         assertThat(again.inheritance().secrets()).containsOnlyKeys("plpgsql.extra_warnings");
         assertThat(again.server().texts("unloggedIn")).containsExactly("postgres");
-        assertThat(again.inheritance().slots()).containsExactly("mine");
+        assertThat(again.server().texts("slots")).containsExactly("mine");
         assertThat(again.dataDir()).isEqualTo(home.resolve("data"));
     }
 

@@ -38,7 +38,7 @@ class AdoptionTest {
     private static final String PLAIN =
             """
             {"standby": false, "dataDir": "/data", "accessFile": "", "identFile": "", "settings": {}, "mistakes": [], "passwords": {"postgres": ""},
-             "freeTexts": [], "unloggedIn": [], "md5Roles": [], "databases": [], "locales": [], "tablespaces": [], "slots": [], "ipv6Clients": []}
+             "freeTexts": [], "unloggedIn": [], "md5Roles": [], "databases": [], "locales": [], "tablespaces": [], "slots": [], "physicalSlots": [], "ipv6Clients": []}
             """;
 
     @TempDir static Path home;
@@ -238,7 +238,8 @@ class AdoptionTest {
                 .doesNotContain("host all all all reject")
                 .endsWith(ClusterAccessRules.of(bundle).toArray(String[]::new));
         assertThat(bootstrap.section("dcs").get("ignore_slots"))
-                .isEqualTo(List.of(Map.of("name", "123")));
+                .as("an ignored slot wouldn't survive a failover")
+                .isNull();
         assertThat(bootstrap.values()).containsOnlyKeys("dcs");
         assertThat(FirstInstallation.sizes(files)).isEqualTo("max_connections=200, work_mem=4MB");
     }
