@@ -37,10 +37,13 @@ import io.kumki.agent.features.roles.ClientHold;
 import io.kumki.agent.features.roles.OpenTransactions;
 import io.kumki.agent.features.roles.RoleAnnouncer;
 import io.kumki.agent.features.roles.RoleListener;
+import io.kumki.agent.features.subscriptions.PromotionHold;
+import io.kumki.agent.features.subscriptions.Subscriptions;
 import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.names.MemberHosts;
 import io.kumki.agent.node.Companion;
 import io.kumki.agent.node.NameWarnings;
+import io.kumki.agent.postgres.process.PromotionGuard;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.StopPermit;
 import io.kumki.agent.postgres.rejoin.rewind.RewindGrants;
@@ -95,6 +98,7 @@ final class AgentFeatures {
     private final VolumeMemory volume;
     private final AgentProcedures procedures;
     private final CertificateWatch certificates;
+    private final LeaderChangeRecorder changes;
 
     /**
      * @param core has no server and no loop yet, because they need {@link #hooks} and {@link
@@ -139,6 +143,7 @@ final class AgentFeatures {
                         verifications,
                         completion,
                         new RepositoryMemory(core.store));
+        changes = new LeaderChangeRecorder(core.store);
         fitness = new Fitness(core::wake);
         volume = new VolumeMemory(core.store, postgres);
         dumps = new Dumps(core::node, postgres, core.peers::takesDumps, clock);
@@ -174,6 +179,7 @@ final class AgentFeatures {
                 withEtcd(volume::afterTurn),
                 withEtcd(fitness::afterTurn),
                 always(new SlotMarker(postgres)::afterTurn),
+                always(new Subscriptions(postgres, clock::nanos)::afterTurn),
                 always(new RewindGrants(postgres)::afterTurn),
                 always(procedures.rollingRestarter()),
                 always(new PasswordWatch(postgres, core.configuration::usePasswords, clock)),
@@ -206,7 +212,7 @@ final class AgentFeatures {
 
     /** The same rules, with a record in etcd of why the leader changed. */
     Function<Situation, Decision> watching(Function<Situation, Decision> rules) {
-        return new LeaderChangeRecorder(core.store).watching(rules);
+        return changes.watching(rules);
     }
 
     /** See {@link BalancerDrain#next}. */
@@ -306,6 +312,11 @@ final class AgentFeatures {
             @Override
             public Optional<String> refusesFirstCopy() throws IOException {
                 return volume.refusesCopy();
+            }
+
+            @Override
+            public PromotionGuard guardSubscriptions() throws InterruptedException {
+                return PromotionHold.begin(postgres.get(), changes.succession());
             }
 
             @Override

@@ -135,7 +135,7 @@ final class ServerOperations {
         covered = new CoveredServer(installation, process);
         stopper = new ServerStopper(installation, process, orphans, covered, heartbeat, hooks);
         starter = new ServerStarter(installation, process, files, stopper, covered);
-        promoter = new ServerPromoter(installation, process, heartbeat, stopper, replay);
+        promoter = new ServerPromoter(installation, process, heartbeat, stopper, replay, hooks);
         following = new UpstreamCheck(installation, files);
         callbacks = new CallbackScripts(installation::config);
         configuration =

@@ -257,16 +257,17 @@ class FromBackupIT {
 
         // the target stays in the file, and all machines are lost again
         TestRepository.awaitBackups(right, 4);
+        right.execute("ALTER SUBSCRIPTION feed ENABLE");
         TestRepository.archive(right, "INSERT INTO public.orders VALUES (5)");
         right.stop();
-        assertThat(
-                        rowsAfterStart(
-                                node(
-                                        "again",
-                                        RECOVERY,
-                                        "restore_point: " + afterSecond,
-                                        "timeline: 1")))
-                .isEqualTo("1,2,5");
+        TestNode again = node("again", RECOVERY, "restore_point: " + afterSecond, "timeline: 1");
+        assertThat(rowsAfterStart(again)).isEqualTo("1,2,5");
+        Await.until(
+                "the question to the publisher, which is gone",
+                LIMIT,
+                () -> again.logText().contains("a subscription stays disabled until its publisher"),
+                again::logTail);
+        assertThat(again.query("SELECT subenabled FROM pg_subscription")).isEqualTo("f");
     }
 
     /** The only member of a cluster with that name. */

@@ -52,10 +52,7 @@ class NewestVersionsIT {
                 failsOverAndRewinds();
             }
             restoresToATime();
-            lived.assertAfter(
-                    "an upgrade, a failover and a restore, which disables the subscription",
-                    leader(),
-                    List.of(LivedIn.SUBSCRIPTION));
+            lived.assertUnchangedAfter("an upgrade, a failover and a restore", leader());
         }
     }
 
@@ -107,7 +104,7 @@ class NewestVersionsIT {
                 .contains(LivedIn.UNLOGGED_WARNING, LivedIn.SLOT_WARNING);
 
         awaitAllOn(OLD, "64");
-        lived.assertAfter("its undo", leader(), LivedIn.ONLY_ON_THE_PRIMARY);
+        lived.assertAfter("its undo", leader(), LivedIn.AFTER_A_RESTORE);
         assertThat(RealClients.query(leader(), "app", "TABLE years")).isEqualTo("2000");
         awaitBackupOf(OLD);
     }

@@ -15,7 +15,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Consumers of permanent logical slots, and slots of others, on real servers. */
+/** Consumers of a listed and an unlisted logical slot, and the cluster's own subscriptions. */
 class SlotsIT {
 
     private static final Duration SOON = Duration.ofSeconds(60);
@@ -24,7 +24,6 @@ class SlotsIT {
             """
             slots:
               feed: {type: logical, database: postgres, plugin: test_decoding}
-              sub: {type: logical, database: postgres, plugin: pgoutput}
               backup: {type: physical}
               Wrong-Name: {type: physical}
             ignore_slots:
@@ -47,6 +46,8 @@ class SlotsIT {
                                 directory,
                                 "subscriber",
                                 Map.of(
+                                        "wal_level",
+                                        "logical",
                                         "wal_retrieve_retry_interval",
                                         "500ms",
                                         // the trigger that holds up a copy looks for a row of
@@ -58,11 +59,13 @@ class SlotsIT {
                 node.set(TestCluster.DCS_PARAMETERS + ".wal_level", "logical");
                 node.start();
             }
-            cluster.awaitHealthy();
             TestNode old = cluster.awaitLeader(SOON);
-            awaitText(cluster, old, "count(*)", "slot_name IN ('feed', 'sub')", "2");
             old.execute("CREATE TABLE rows (id int)");
             old.execute("CREATE PUBLICATION changes FOR TABLE rows");
+            old.execute("SELECT pg_create_logical_replication_slot('sub', 'pgoutput')");
+            cluster.awaitHealthy();
+            awaitText(cluster, old, "count(*)", "slot_name IN ('feed', 'sub')", "2");
+            IncomingRows incoming = new IncomingRows(cluster, old, subscriber);
             old.execute("SELECT pg_create_physical_replication_slot('foreign_one')");
             subscribe(cluster, subscriber);
             List<String> seen = new ArrayList<>();
@@ -94,7 +97,9 @@ class SlotsIT {
                     .isEqualTo("1");
             assertThat(old.logText()).contains("slots.Wrong-Name");
 
+            incoming.confirmBeyondTheLastRow();
             TestNode fresh = failover(cluster, old, subscriber, rows, seen);
+            incoming.awaitChecked(fresh);
 
             old.start();
             cluster.awaitHealthy();
@@ -104,6 +109,7 @@ class SlotsIT {
                                     "SELECT count(*) FROM pg_replication_slots WHERE xmin IS NOT NULL"))
                     .as("nothing holds back vacuum there")
                     .isEqualTo("0");
+            incoming.confirmBeyondTheLastRow();
             awaitReady(
                     cluster,
                     old,
@@ -113,7 +119,12 @@ class SlotsIT {
                         fresh.execute("CHECKPOINT");
                     });
             switchover(cluster, fresh, old, subscriber, rows.get());
+            incoming.awaitUninterrupted(old);
             losesASlot(cluster, old);
+            subscriber.sql("DROP SUBSCRIPTION sub");
+            for (TestNode node : cluster.nodes) {
+                awaitText(cluster, node, "count(*)", "slot_name = 'sub'", "0");
+            }
         }
     }
 

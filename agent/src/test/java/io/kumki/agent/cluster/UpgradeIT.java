@@ -42,13 +42,13 @@ class UpgradeIT {
             long laterRows = continuesToVersion18(it, rows);
             lived.assertUnchangedAfter("a major upgrade", it.leader);
             undoes(it, rows, laterRows);
-            // the reserve was copied before that setting was made
+            // the reserve was copied before that setting was made, and may lack subscribed rows
             lived.assertAfter(
                     "its undo",
                     it.reserve,
                     Stream.concat(
                                     LivedIn.ONLY_ON_THE_PRIMARY.stream(),
-                                    Stream.of("setting of the server"))
+                                    Stream.of("setting of the server", LivedIn.SUBSCRIPTION))
                             .toList());
         }
     }

@@ -44,11 +44,16 @@ class WorkersIT {
                 LIMIT,
                 () -> ctl.prints("doctor").contains("jobs of pg_cron fail"),
                 leader::logTail);
+        Await.until(
+                "the subscription to wait for the standby",
+                LIMIT,
+                () -> leader.query("SELECT subsynccommit FROM pg_subscription").equals("yes"),
+                leader::logTail);
+        assertThat(ctl.prints("doctor")).doesNotContain("off or local");
+        leader.execute("ALTER SUBSCRIPTION feed SET (synchronous_commit = local)");
         assertThat(ctl.prints("doctor"))
-                .containsPattern(
-                        "off or local for pglogical's subscription pgl_\\S+, the subscription feed in the database postgres, so a failover can lose rows");
-        leader.execute("ALTER SUBSCRIPTION feed SET (synchronous_commit = on)");
-        assertThat(ctl.prints("doctor")).doesNotContain("the subscription feed");
+                .contains(
+                        "off or local for the subscription feed in the database postgres, so a failover can lose rows");
         TestRepository.awaitBackups(leader, 1);
         assertThat(ctl.reads("n\n", 1, "restore --to-time " + Instant.now()))
                 .contains(

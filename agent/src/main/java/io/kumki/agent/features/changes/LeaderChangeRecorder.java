@@ -37,6 +37,7 @@ public final class LeaderChangeRecorder {
     private Optional<Leadership.Held> term = Optional.empty();
     private Optional<Boolean> leaseRanOut = Optional.empty();
     private Optional<LeaderTakeover> takeover = Optional.empty();
+    private volatile Succession succession = Succession.UNKNOWN;
     private Optional<String> stopReason = Optional.empty();
     private long recordedGeneration;
     private boolean ledStandbyCluster;
@@ -59,6 +60,11 @@ public final class LeaderChangeRecorder {
         };
     }
 
+    /** For this member's next promotion. Any thread may call it. */
+    public Succession succession() {
+        return succession;
+    }
+
     private void observe(Situation s, Decision decision) {
         followTerm(s);
         followStandbyCluster(s);
@@ -71,6 +77,7 @@ public final class LeaderChangeRecorder {
                 takeover =
                         Optional.of(new LeaderTakeover(s, term, leaseRanOut.orElse(false)))
                                 .filter(LeaderTakeover::changesLeader);
+                succession = takeover.map(LeaderTakeover::succession).orElse(Succession.UNKNOWN);
             } else if (action instanceof Action.ReleaseLeadership(Optional<Lsn> lastLsn)) {
                 // a failed promotion must not replace the resignation of the last primary
                 boolean neverPromoted =
@@ -85,6 +92,10 @@ public final class LeaderChangeRecorder {
                             lastLsn);
                 }
             }
+        }
+        if (s.iHoldKey() && s.server().standby()) {
+            // a holder of the key may be promoted without an election that this agent saw
+            succession = takeover.orElseGet(() -> new LeaderTakeover(s, term, true)).succession();
         }
         if (s.iHoldKey() && (s.server().primary() || s.settings().standbyCluster().isPresent())) {
             Restoration.of(s)

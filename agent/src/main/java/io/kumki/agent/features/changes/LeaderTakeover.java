@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.election.ResumeRules;
 import io.kumki.ha.model.DamagedWal;
 import io.kumki.ha.model.ElectionMemory;
+import io.kumki.ha.model.LocalServer.ControlData;
 import io.kumki.ha.model.Situation;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -52,6 +53,33 @@ record LeaderTakeover(Situation election, Optional<Leadership.Held> former, bool
                 request().flatMap(FailoverRequest::requestedBy),
                 loss(resignation.flatMap(LeaderChanges.Resignation::lastLsn)),
                 phases(resignation, leading));
+    }
+
+    Succession succession() {
+        int timeline = election.timeline();
+        if (undoesUpgrade()
+                || election.server().health().damagedWal().isPresent()
+                || timeline < election.cluster().history().clusterTimeline()) {
+            return Succession.UNKNOWN;
+        }
+        Lsn end = election.position();
+        boolean wroteLast =
+                election.cluster()
+                        .status()
+                        .writer()
+                        .map(writer ->
+                                writer.name().equals(election.me())
+                                        && writer.timeline() == timeline)
+                        .orElse(
+                                election.server()
+                                        .control()
+                                        .filter(ControlData::demoted)
+                                        .isPresent());
+        return new Succession(
+                wroteLast && end.compareTo(published()) >= 0,
+                synchronous(),
+                Optional.of(new Succession.Tail(timeline, published(), end, !leaseRanOut))
+                        .filter(_ -> !published().isZero() && end.compareTo(published()) > 0));
     }
 
     private List<Phase> phases(Optional<LeaderChanges.Resignation> resignation, Situation leading) {

@@ -34,15 +34,15 @@ final class AsynchronousCommits {
             """;
 
     /**
-     * Their workers have a setting of their own, which is off by default. pglogical names each
-     * origin after its slot.
+     * Those that a user has exempted from the check for a gap. pglogical names each origin after
+     * its slot, and its value {@code on} means {@code local}.
      */
     private static final String SUBSCRIPTIONS =
             """
             SELECT format('the subscription %I in the database %I', subname, datname) FROM pg_subscription JOIN pg_database d ON d.oid = subdbid
-            WHERE subenabled AND lower(subsynccommit) IN ('off', 'local', 'false', 'no', '0')
+            WHERE subenabled AND lower(subsynccommit) = 'local'
             UNION ALL SELECT 'pglogical''s subscription ' || roname FROM pg_replication_origin
-            WHERE starts_with(roname, 'pgl_') AND current_setting('pglogical.synchronous_commit', true) = 'off'
+            WHERE starts_with(roname, 'pgl_') AND current_setting('pglogical.synchronous_commit', true) = 'on'
             ORDER BY 1
             """;
 
@@ -58,7 +58,7 @@ final class AsynchronousCommits {
                         finding(
                                 Sql.column(connection, SUBSCRIPTIONS),
                                 "so a failover can lose rows that the publisher won't send again",
-                                "Run ALTER SUBSCRIPTION NAME SET (synchronous_commit = on). For pglogical, set pglogical.synchronous_commit to on."))
+                                "Run ALTER SUBSCRIPTION NAME SET (synchronous_commit = off), so that Kumki manages it. For pglogical, remove the setting pglogical.synchronous_commit."))
                 .flatMap(Optional::stream)
                 .toList();
     }

@@ -1,6 +1,7 @@
 package io.kumki.agent.features.health;
 
 import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.features.subscriptions.HeldSubscriptions;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.common.sql.Sql;
@@ -47,14 +48,36 @@ final class Workers {
                 primary, "SELECT name FROM (" + SUBSCRIPTIONS + ") s (name, enabled) ORDER BY 1");
     }
 
+    private static Finding held(String name, boolean gap) {
+        String problem = "the subscription " + name + " is disabled, ";
+        return (gap
+                        ? Check.slots.critical(
+                                problem
+                                        + "because a failover or a recovery may have lost rows that its publisher won't repeat",
+                                "Compare its tables with the publisher's, or copy them again, and then enable it.")
+                        : Check.slots.warning(
+                                problem + "until its publisher shows that it has no gap",
+                                "If that takes over a minute, the leader's log says why."))
+                .openly("a subscription is disabled");
+    }
+
     static List<Finding> of(Connection primary, PostgresConfig config) throws SQLException {
-        List<Finding> findings = new ArrayList<>();
+        List<Finding> findings =
+                new ArrayList<>(
+                        Sql.rows(
+                                primary,
+                                row -> held(row.getString(1), row.getBoolean(2)),
+                                "SELECT name, state = 'gap' FROM ("
+                                        + HeldSubscriptions.RECORDS
+                                        + ") r ORDER BY 1 LIMIT 10"));
         for (String name :
                 Sql.column(
                         primary,
                         "SELECT name FROM ("
                                 + SUBSCRIPTIONS
-                                + ") s (name, enabled) WHERE NOT enabled ORDER BY 1 LIMIT 10")) {
+                                + ") s (name, enabled) WHERE NOT enabled AND name NOT IN (SELECT name FROM ("
+                                + HeldSubscriptions.RECORDS
+                                + ") r) ORDER BY 1 LIMIT 10")) {
             findings.add(
                     Check.slots
                             .note(

@@ -47,6 +47,11 @@ public interface ServerHooks {
         return StopPermit.free();
     }
 
+    /** Right before the promotion of a standby that has subscriptions. */
+    default PromotionGuard guardSubscriptions() throws InterruptedException {
+        return PromotionGuard.NONE;
+    }
+
     /** Why the empty data directory mustn't be filled without an operator's request. */
     default Optional<String> refusesFirstCopy() throws IOException {
         return Optional.empty();

@@ -60,13 +60,16 @@ public final class ServerPromoter {
     private final Heartbeat heartbeat;
     private final ServerStopper stopper;
     private final ReplayCheck replay;
+    private final ServerHooks hooks;
 
     public ServerPromoter(
             ServerSetup installation,
             ServerProcess process,
             Heartbeat heartbeat,
             ServerStopper stopper,
-            ReplayCheck replay) {
+            ReplayCheck replay,
+            ServerHooks hooks) {
+        this.hooks = hooks;
         this.replay = replay;
         this.installation = installation;
         this.process = process;
@@ -98,8 +101,39 @@ public final class ServerPromoter {
                 acceptsLoss
                         ? Optional.empty()
                         : replay.await(server, limit, cancellation, readers::endIfDue);
-        Optional<OperationResult> refusal =
-                damage.or(() -> runPrePromote(Deadline.in(limit), cancellation));
+        if (damage.isPresent()) {
+            return damage.get();
+        }
+        PromotionGuard guard =
+                subscribes(server) ? hooks.guardSubscriptions() : PromotionGuard.NONE;
+        boolean promoted = false;
+        try {
+            OperationResult result = request(readers, limit, cancellation);
+            promoted = result.done();
+            return result;
+        } finally {
+            guard.end(promoted);
+        }
+    }
+
+    /** Over the kept connection, so that a cluster without subscriptions waits for no login. */
+    private boolean subscribes(ProcessIdentity server) {
+        try {
+            return heartbeat.ask(
+                    server,
+                    Duration.ofSeconds(2),
+                    connection ->
+                            Sql.exists(connection, "SELECT FROM pg_replication_origin LIMIT 1"));
+        } catch (SQLException e) {
+            LOG.atDebug().addKeyValue("error", e.getMessage()).log("can't look for subscriptions");
+            return true;
+        }
+    }
+
+    private OperationResult request(Readers readers, Duration limit, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        ProcessIdentity server = readers.server;
+        Optional<OperationResult> refusal = runPrePromote(Deadline.in(limit), cancellation);
         if (refusal.isPresent()) {
             return refusal.get();
         }

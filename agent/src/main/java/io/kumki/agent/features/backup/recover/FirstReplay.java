@@ -173,7 +173,7 @@ record FirstReplay(
         if (from.isClone()) {
             catalog.detach(server, postgres.listen().port());
         } else if (from.target().isEmpty()) {
-            catalog.nameSubscriptions(server);
+            catalog.holdSubscriptions(server);
         }
         catalog.namePrepared(server);
     }

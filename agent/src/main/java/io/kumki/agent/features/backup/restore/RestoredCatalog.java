@@ -1,5 +1,6 @@
 package io.kumki.agent.features.backup.restore;
 
+import io.kumki.agent.features.subscriptions.HeldSubscriptions;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.sql.Sql;
 import java.io.IOException;
@@ -47,13 +48,16 @@ public final class RestoredCatalog {
                 ExtensionWorkers.inEachDatabase(restored, ExtensionWorkers::disableSubscriptions));
     }
 
-    /** For a recovery to the end of the archive, which leaves them running. */
-    public void nameSubscriptions(PgConnections.Target restored) throws SQLException {
+    /** For a recovery to the end of the archive. The leader later asks their publishers. */
+    public void holdSubscriptions(PgConnections.Target restored) throws SQLException {
+        HeldSubscriptions.holdAll(restored);
         remark(
-                "These subscriptions continue, but their publishers won't repeat changes that the archive lacked: ",
+                "These subscriptions continue only if their publishers still have the changes that the archive lacked: ",
                 rows(
                         restored,
-                        "SELECT subname FROM pg_subscription WHERE subenabled UNION ALL SELECT roname FROM pg_replication_origin WHERE starts_with(roname, 'pgl_') ORDER BY 1"));
+                        "SELECT name FROM ("
+                                + HeldSubscriptions.RECORDS
+                                + ") r WHERE state = 'unchecked' ORDER BY 1"));
     }
 
     /** Their application may have ended them after the target, and won't do so again. */
@@ -91,6 +95,7 @@ public final class RestoredCatalog {
     }
 
     private void disableSubscriptions(PgConnections.Target restored) throws SQLException {
+        HeldSubscriptions.forgetAll(restored);
         disabled.addAll(alterSubscriptions(restored, "subenabled", "DISABLE"));
     }
 
