@@ -1223,6 +1223,7 @@ public final class Situations {
                 Lsn.ZERO,
                 xmin,
                 walStatus,
-                LocalServer.Slot.Sync.NONE);
+                LocalServer.Slot.Sync.NONE,
+                LocalServer.Slot.Mark.NONE);
     }
 }
