@@ -17,6 +17,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The rarer habits that users bring from other images. */
 class HabitsIT {
+    private static final String GENERATED_PASSWORD =
+            "/var/lib/postgresql/.kumki/superuser_password";
 
     private static final String NAME = Docker.RUN + "-habits";
     private static final String DUMPS = "/usr/local/openerp/backups";
@@ -60,8 +62,7 @@ class HabitsIT {
         assertThat(docker("exec", node, "ls", "/var/lib/postgresql/wal"))
                 .contains("archive_status");
         assertThat(docker("exec", node, "kumkictl", "list")).doesNotContain("Pending restart");
-        String password =
-                docker("logs", node).replaceFirst("(?s).*shown only once: (\\w+).*", "$1");
+        String password = docker("exec", node, "cat", GENERATED_PASSWORD);
         assertThat(sql(node, "host=db dbname=prod1 password=" + password, "SELECT sum(n) FROM t"))
                 .isEqualTo("1");
         aDumpFillsAnotherDatabase(node);
@@ -74,7 +75,9 @@ class HabitsIT {
                 node,
                 "the scripts' second run",
                 () -> sql(node, "prod1", "SELECT sum(n) FROM t").equals("2"));
-        assertThat(docker("logs", node)).containsOnlyOnce("shown only once");
+        assertThat(docker("logs", node))
+                .containsOnlyOnce(GENERATED_PASSWORD)
+                .doesNotContain(password);
     }
 
     @Test

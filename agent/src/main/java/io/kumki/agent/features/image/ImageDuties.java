@@ -38,7 +38,7 @@ public final class ImageDuties {
     private final Supplier<PostgresConfig> configuration;
     private final Membership membership;
     private final BackupServer backupServer;
-    private final PasswordVariables passwords = new PasswordVariables();
+    private final PasswordVariables passwords = new PasswordVariables(Path.of(ImageFiles.STATE));
 
     /** While this file exists, {@code kumki healthcheck} fails with its text. */
     private final Path starting;

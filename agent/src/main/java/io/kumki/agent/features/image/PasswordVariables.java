@@ -3,6 +3,10 @@ package io.kumki.agent.features.image;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
+import io.kumki.common.files.AtomicFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.sql.SQLException;
 import java.util.HexFormat;
@@ -22,10 +26,19 @@ final class PasswordVariables {
 
     private static final Logger LOG = LoggerFactory.getLogger(PasswordVariables.class);
 
+    private final Path generated;
+
     private List<Credentials> checked = List.of();
     private List<Credentials> rejected = List.of();
     private boolean applied;
     private boolean newCluster;
+
+    /**
+     * @param state the agent's directory in the volume, which gets a generated password
+     */
+    PasswordVariables(Path state) {
+        generated = state.resolve("superuser_password");
+    }
 
     /** Allows one random password. In an existing cluster, a missing password is deliberate. */
     void clusterIsNew() {
@@ -37,7 +50,7 @@ final class PasswordVariables {
         return applied;
     }
 
-    void update(PostgresConfig config, boolean leads) throws SQLException {
+    void update(PostgresConfig config, boolean leads) throws IOException, SQLException {
         List<Credentials> roles =
                 List.of(config.superuser(), config.replication(), config.rewind());
         if (!roles.equals(checked)) {
@@ -67,7 +80,7 @@ final class PasswordVariables {
         }
     }
 
-    private static void generateIfMissing(PostgresConfig config) throws SQLException {
+    private void generateIfMissing(PostgresConfig config) throws IOException, SQLException {
         Credentials superuser = config.superuser();
         if (superuser.password().isPresent()
                 || !superuser.options().isEmpty()
@@ -77,14 +90,17 @@ final class PasswordVariables {
         byte[] random = new byte[16];
         new SecureRandom().nextBytes(random);
         String password = HexFormat.of().formatHex(random);
+        // first, so that the role never has a password that is lost
+        Files.createDirectories(generated.getParent(), AtomicFiles.PRIVATE_DIRECTORY);
+        AtomicFiles.replace(generated, password + "\n", AtomicFiles.Access.OWNER);
         ConfiguredRoles.repair(
                 config,
                 List.of(
                         new Credentials(
                                 superuser.username(), Optional.of(password), superuser.options())));
-        // not through the logger, which may also write to files
-        System.out.println(
-                "POSTGRES_PASSWORD isn't set. This random password is shown only once: "
-                        + password);
+        LOG.atInfo()
+                .addKeyValue("file", generated)
+                .log(
+                        "POSTGRES_PASSWORD isn't set, so the superuser has a random password. Read it from this file in the container");
     }
 }

@@ -181,7 +181,7 @@ public enum KumkiFile {
     CONTAINER_STATE(
             ".kumki",
             Place.VOLUME,
-            "A container's generated TLS keys, and a single server's state.",
+            "A container's generated TLS keys and password, and a single server's state.",
             "no"),
     LOAD(
             ".kumki-load-*",

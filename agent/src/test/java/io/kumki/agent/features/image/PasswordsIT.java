@@ -7,6 +7,7 @@ import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.sql.ConfiguredRoles;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,13 +17,14 @@ class PasswordsIT {
 
     @Test
     void aRestartLeavesLockedRolesLocked(@TempDir Path root) throws Exception {
+        Path state = root.resolve("state");
         try (ServerFixture pg = new ServerFixture(root, "pg")) {
             pg.bootstrapped()
                     .sql(
                             "ALTER ROLE replicator NOLOGIN PASSWORD NULL",
                             "DROP OWNED BY rewinder",
                             "DROP ROLE rewinder");
-            new PasswordVariables().update(pg.config, true);
+            new PasswordVariables(state).update(pg.config, true);
             assertThat(ConfiguredRoles.rejected(pg.config)).isEmpty();
             assertThat(
                             pg.query(
@@ -43,13 +45,17 @@ class PasswordsIT {
                                             + pg.port
                                             + ";POSTGRESQL_UNIX_SOCKET_DIRECTORIES="
                                             + pg.home);
-            new PasswordVariables().update(without, true);
+            new PasswordVariables(state).update(without, true);
             assertThat(ConfiguredRoles.superuserHasPassword(without)).isFalse();
 
-            PasswordVariables firstStart = new PasswordVariables();
+            PasswordVariables firstStart = new PasswordVariables(state);
             firstStart.clusterIsNew();
             firstStart.update(without, true);
             assertThat(ConfiguredRoles.superuserHasPassword(without)).isTrue();
+            Path file = state.resolve("superuser_password");
+            assertThat(file).content().matches("\\p{XDigit}{32}\n");
+            assertThat(Files.getPosixFilePermissions(file))
+                    .isEqualTo(PosixFilePermissions.fromString("rw-------"));
         }
     }
 }
