@@ -43,7 +43,7 @@ public record ServerFacts(
               AND name !~ '^(primary_|recovery_|transaction_|unix_socket_|syslog_)'
               AND name !~ '(_file|_filename|_dir|_directory|_command)$'
               AND (name !~ '[.]' OR vartype <> 'string')
-              AND name NOT IN ('port', 'listen_addresses', 'hot_standby_feedback',
+              AND name NOT IN ('port', 'listen_addresses', 'hot_standby_feedback', 'log_parameter_max_length',
                                'synchronous_standby_names', 'synchronized_standby_slots')
               AND (name <> ALL (string_to_array(coalesce(current_setting('kumki.machine_parameters', true), ''), ','))
                    OR name || '=' || setting ~ '^(fsync|synchronous_commit)=(off|local)$')

@@ -121,6 +121,9 @@ class MajorsIT {
                 .isEqualTo(major >= 13 ? "64MB" : "4");
         assertThat(pg.query(count("vacuum_defer_cleanup_age", "7")))
                 .isEqualTo(major <= 15 ? "1" : "0");
+        assertThat(pg.query(count("log_parameter_max_length", "0")))
+                .as("no bound value reaches the log")
+                .isEqualTo(major >= 13 ? "1" : "0");
         assertThat(pg.query(count("recovery_prefetch", "off"))).isEqualTo(major >= 15 ? "1" : "0");
         assertThat(pg.observe().pendingRestart())
                 .containsEntry("max_connections", new ParameterChange("100", "120"))

@@ -275,7 +275,7 @@ public final class ConfigFiles {
             text.append(OF_STANDBY_LEADER);
         }
         // the last value counts, so the included file overrides these
-        text.append(GeneratedConf.lines(installation.config().defaults()));
+        text.append(GeneratedConf.lines(ServerParameters.defaults(installation)));
         text.append(GeneratedConf.lines(PluginList.defaults(installation, before)));
         include()
                 .ifPresent(file ->

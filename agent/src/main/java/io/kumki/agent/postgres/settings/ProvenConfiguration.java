@@ -82,7 +82,7 @@ public record ProvenConfiguration(
                 && PluginList.isDefault(last.getOrDefault(PluginList.LIST, ""))) {
             last.remove(PluginList.LIST);
         }
-        last.entrySet().removeAll(installation.config().defaults().entrySet());
+        last.entrySet().removeAll(ServerParameters.defaults(installation).entrySet());
         SortedMap<String, String> parameters = new TreeMap<>(failed);
         SortedMap<String, ParameterChange> changes = new TreeMap<>();
         SortedSet<String> names = new TreeSet<>(failed.keySet());

@@ -36,6 +36,16 @@ public final class ServerParameters {
 
     private ServerParameters() {}
 
+    /** The values that any other source overrides, also {@code postgresql.base.conf}. */
+    static SortedMap<String, String> defaults(ServerSetup installation) {
+        SortedMap<String, String> defaults = new TreeMap<>(installation.config().defaults());
+        if (installation.major() >= 13) {
+            // the bound values of a logged statement may be passwords or personal data
+            defaults.putIfAbsent("log_parameter_max_length", "0");
+        }
+        return defaults;
+    }
+
     /** All parameters for that major version, without recovery parameters. */
     static SortedMap<String, String> wanted(PostgresConfig config, int major) {
         SortedMap<String, String> wanted = ControlledParameters.defaults(major);
