@@ -1,12 +1,12 @@
 # Citus: a coordinator group behind HAProxy, and two worker groups of two nodes each. In this directory:
-#   ./prepare --edition 0.6 --citus
+#   ./prepare --citus
 #   docker compose -f citus.yml up -d
 #   docker compose -f citus.yml exec -T coordinator1 kumkictl wait --members 6
 #   docker compose -f citus.yml exec -T coordinator1 kumkictl citus status
 #   PGPASSWORD=$(cat secrets/superuser_password) psql -h 127.0.0.1 -p 5002 -U postgres app
 # Port 5002 leads to the coordinator's leader, and 5003 to its standby. Ports 5000 and 5001 lead to its two nodes, whatever their roles.
 # There is only one etcd server, so use three in production.
-x-defaults: &defaults ${KUMKI_DEFAULTS:-defaults-0.5.yml}
+x-defaults: &defaults "${KUMKI_DEFAULTS:?compose/.env is missing or was not read. Run compose/prepare, or add the lines of compose/.env to your --env-file}"
 
 x-node: &node
   extends: {file: *defaults, service: member}
@@ -95,10 +95,6 @@ services:
       retries: 3
       start_period: 60s
     depends_on: [coordinator1, coordinator2]
-
-  # Stops "up" if compose hasn't read .env. The path leads to unset/check.yml without KUMKI_DEFAULTS, and otherwise to check.yml.
-  check:
-    extends: {file: "${KUMKI_DEFAULTS:-unset/defaults}/../check.yml", service: check}
 
 networks:
   etcd: {internal: true}

@@ -1,4 +1,4 @@
-# What the services get in edition 0.6. compose/prepare names this file in compose/.env, and ha.yml, single.yml and citus.yml extend it.
+# The settings that the clusters share. compose/prepare names this file in compose/.env, and ha.yml, single.yml and citus.yml extend it.
 services:
   any:
     logging:
@@ -49,7 +49,6 @@ services:
       KUMKI_CTL_CACERT: /run/secrets/ca.crt
       KUMKI_CTL_CERTFILE: /run/secrets/node.crt
       KUMKI_CTL_KEYFILE: /run/secrets/node.key
-      PGBOUNCER_ENABLED: "true"
       BACKUP_ENABLED: "true"
       BACKUP_VERIFY_INTERVAL_HOURS: "168"
       # These count only at the cluster's first start. Fast failover includes synchronous mode.
@@ -62,15 +61,25 @@ services:
       - backups:/var/lib/pgbackrest
       - poolers:/var/run/kumki-poolers
       - ../chart/files/setup.sh:/docker-entrypoint-initdb.d/0-0-setup.sh:ro
-  node1: {extends: {service: node}, environment: {PGBOUNCER_SIDECAR: pooler1}}
-  node2: {extends: {service: node}, environment: {PGBOUNCER_SIDECAR: pooler2}}
-  node3: {extends: {service: node}, environment: {PGBOUNCER_SIDECAR: pooler3}}
 
-  pooler:
-    extends: {service: any}
+  # One variant for each value of KUMKI_POOLERS. With "on", the agents choose the mode.
+  node-off: {extends: {service: node}, environment: {PGBOUNCER_ENABLED: "false"}}
+  node-on: {extends: {service: node}, environment: {PGBOUNCER_ENABLED: "true"}}
+  node-session: {extends: {service: node-on}, environment: {PGBOUNCER_POOL_MODE: session}}
+  node-transaction: {extends: {service: node-on}, environment: {PGBOUNCER_POOL_MODE: transaction}}
 
-  haproxy:
+  pooler-off: {profiles: [poolers]}
+  pooler-on: &pooler {extends: {service: any}}
+  pooler-session: *pooler
+  pooler-transaction: *pooler
+
+  haproxy-off:
     extends: {service: any}
-    environment: {AGENTS_CA: /run/secrets/ca.crt, POOLERS: "yes"}
+    environment: {AGENTS_CA: /run/secrets/ca.crt}
     secrets: [ca.crt]
+  haproxy-on: &haproxy
+    extends: {service: haproxy-off}
+    environment: {POOLERS: "yes"}
     ports: ["127.0.0.1:${KUMKI_POOLED_PORT:-5002}:5002"]
+  haproxy-session: *haproxy
+  haproxy-transaction: *haproxy

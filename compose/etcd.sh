@@ -7,12 +7,13 @@ set -a
 # shellcheck source=/dev/null
 [ $# = 0 ] || . "$1"
 
-# The compose files serve clusters with and without TLS, and defaults.yml chooses this directory.
+# defaults.yml chooses this directory. The compose files' URLs have http, because "up" would replace all servers at once if they changed.
 if [ "$ETCD_DATA_DIR" = /var/lib/etcd/tls ]; then
+    if [[ -d /var/lib/etcd/data/member && ! -d $ETCD_DATA_DIR/member ]]; then
+        echo "ERROR: this volume has the keys of a cluster without TLS. Run compose/migrate with the name of this compose project" >&2
+        exit 1
+    fi
     for name in "${!ETCD_@}"; do declare "$name=${!name//http:/https:}"; done
-elif [ -d /var/lib/etcd/tls ]; then
-    echo "ERROR: this cluster uses defaults.yml, but KUMKI_DEFAULTS doesn't name that file. Run compose/prepare, and let compose read compose/.env" >&2
-    exit 1
 fi
 
 if [[ ! -d $ETCD_DATA_DIR/member/wal && ${ETCD_INITIAL_CLUSTER:-} == *,* ]]; then

@@ -1,6 +1,6 @@
-# Three etcd servers, three nodes with their poolers, and HAProxy. Run compose/prepare first; compose/README.md walks through it.
-# The services extend defaults.yml, or defaults-0.5.yml in a cluster of edition 0.5.
-x-defaults: &defaults ${KUMKI_DEFAULTS:-defaults-0.5.yml}
+# Three etcd servers, three nodes, HAProxy, and poolers on request. Run compose/prepare first; compose/README.md walks through it.
+# The services extend defaults.yml. KUMKI_POOLERS chooses among its variants, and is missing only in clusters that have poolers.
+x-defaults: &defaults "${KUMKI_DEFAULTS:?compose/.env is missing or was not read. Run compose/prepare, or add the lines of compose/.env to your --env-file}"
 
 x-etcd: &etcd
   extends: {file: *defaults, service: etcd}
@@ -20,12 +20,12 @@ x-etcd: &etcd
     retries: 20
 
 x-node: &node
-  extends: {file: *defaults, service: node}
+  extends: {file: *defaults, service: "node-${KUMKI_POOLERS:-on}"}
   image: ${KUMKI_IMAGE:-kumki}
   restart: unless-stopped
   stop_grace_period: 60s
   shm_size: 128m
-  environment:
+  environment: &node-environment
     KUMKI_SCOPE: demo
     KUMKI_ETCD3_HOSTS: etcd1:2379,etcd2:2379,etcd3:2379
     KUMKI_SUPERUSER_PASSWORD_FILE: /run/secrets/superuser_password
@@ -39,7 +39,7 @@ x-node: &node
 
 # A pooler has a container of its own, so that its clients stay connected while the node gets a new image.
 x-pooler: &pooler
-  extends: {file: *defaults, service: pooler}
+  extends: {file: *defaults, service: "pooler-${KUMKI_POOLERS:-on}"}
   image: ${KUMKI_IMAGE:-kumki}
   restart: unless-stopped
   command: [/opt/kumki/image/pooler-sidecar]
@@ -79,20 +79,20 @@ services:
   # A node's host name is its name in the cluster and the address it tells the others.
   node1:
     <<: *node
-    extends: {file: *defaults, service: node1}
     hostname: node1
+    environment: {<<: *node-environment, PGBOUNCER_SIDECAR: pooler1}
     volumes: ["node1:/var/lib/postgresql"]
     ports: ["127.0.0.1:${KUMKI_REST1_PORT:-8008}:8008"]
   node2:
     <<: *node
-    extends: {file: *defaults, service: node2}
     hostname: node2
+    environment: {<<: *node-environment, PGBOUNCER_SIDECAR: pooler2}
     volumes: ["node2:/var/lib/postgresql"]
     ports: ["127.0.0.1:${KUMKI_REST2_PORT:-8009}:8008"]
   node3:
     <<: *node
-    extends: {file: *defaults, service: node3}
     hostname: node3
+    environment: {<<: *node-environment, PGBOUNCER_SIDECAR: pooler3}
     volumes: ["node3:/var/lib/postgresql"]
     ports: ["127.0.0.1:${KUMKI_REST3_PORT:-8010}:8008"]
   # Only with `--profile four`: the walk through scales to it.
@@ -107,7 +107,7 @@ services:
   pooler3: {<<: *pooler, hostname: pooler3}
 
   haproxy:
-    extends: {file: *defaults, service: haproxy}
+    extends: {file: *defaults, service: "haproxy-${KUMKI_POOLERS:-on}"}
     image: ${KUMKI_TOOLS_IMAGE:-kumki-tools}
     user: haproxy
     restart: unless-stopped
@@ -143,10 +143,6 @@ services:
       - ../docs/monitoring/alerts.yml:/etc/prometheus/alerts.yml:ro
       - prometheus:/var/lib/prometheus
     ports: ["127.0.0.1:${KUMKI_PROMETHEUS_PORT:-9090}:9090"]
-
-  # Stops "up" if compose hasn't read .env. The path leads to unset/check.yml without KUMKI_DEFAULTS, and otherwise to check.yml.
-  check:
-    extends: {file: "${KUMKI_DEFAULTS:-unset/defaults}/../check.yml", service: check}
 
 networks:
   etcd: {internal: true}

@@ -1,8 +1,8 @@
 # One etcd and one node, for a look and for tests. In this directory:
-#   ./prepare --edition 0.6
+#   ./prepare
 #   docker compose -f single.yml up -d
 #   PGPASSWORD=$(cat secrets/superuser_password) psql -h 127.0.0.1 -U postgres
-x-defaults: &defaults ${KUMKI_DEFAULTS:-defaults-0.5.yml}
+x-defaults: &defaults "${KUMKI_DEFAULTS:?compose/.env is missing or was not read. Run compose/prepare, or add the lines of compose/.env to your --env-file}"
 
 services:
   etcd:
@@ -41,10 +41,6 @@ services:
     ports:
       - "127.0.0.1:${KUMKI_WRITE_PORT:-5432}:5432"
       - "127.0.0.1:${KUMKI_REST_PORT:-8008}:8008"
-
-  # Stops "up" if compose hasn't read .env. The path leads to unset/check.yml without KUMKI_DEFAULTS, and otherwise to check.yml.
-  check:
-    extends: {file: "${KUMKI_DEFAULTS:-unset/defaults}/../check.yml", service: check}
 
 networks:
   etcd: {internal: true}

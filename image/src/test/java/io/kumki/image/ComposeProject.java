@@ -13,7 +13,7 @@ import java.util.Map;
 final class ComposeProject implements AutoCloseable {
     static final String PASSWORD = "s3cret-of-the-superuser";
     static final String RELEASE_0_5 = "8135d98e";
-    static final String RELEASE_0_6 = "d3249631";
+    static final String LAST_RELEASE = "8f1bb2d8";
 
     /** Compose 1.29 where this machine has it. */
     static final String OLD_COMPOSE = "$(command -v docker-compose || echo docker compose)";

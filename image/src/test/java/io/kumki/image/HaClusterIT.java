@@ -40,7 +40,9 @@ class HaClusterIT {
     @Test
     void theWalkThroughLosesNoRow() {
         try (cluster) {
-            assertThat(cluster.prepare()).contains("Dashboard:  https://127.0.0.1:");
+            cluster.pull();
+            assertThat(cluster.type("./prepare --no-build --pooler transaction"))
+                    .contains("Dashboard:  https://127.0.0.1:");
             cluster.type(block("Start"));
             cluster.environment.put("PORT", String.valueOf(cluster.port("haproxy", 5000)));
             follow("Connect");
@@ -105,7 +107,7 @@ class HaClusterIT {
 
         for (String command : List.of("docker compose %s up -d", "./replace-image %s")) {
             assertThat(cluster.refused(command.replace("%s", "--env-file /dev/null -f ha.yml")))
-                    .contains("KUMKI_DEFAULTS isn't set");
+                    .contains("compose/.env is missing");
         }
         cluster.type(
                 "rm -r .env .cluster secrets; env -u COMPOSE_PROJECT_NAME ./prepare --no-build");

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A cluster from the files and the image of 0.6.0 gets today's and goes back, while a client
- * writes.
+ * A cluster from the files and the image of the last release gets today's and goes back, while a
+ * client writes.
  */
 @Tag("manual")
 class UpgradedClusterIT {
@@ -30,8 +30,8 @@ class UpgradedClusterIT {
     @Test
     void itKeepsItsRowsSettingsAndSecrets() {
         try (cluster) {
-            cluster.checkOut(ComposeProject.RELEASE_0_6);
-            cluster.environment.put("KUMKI_IMAGE", "kumki-release:" + ComposeProject.RELEASE_0_6);
+            cluster.checkOut(ComposeProject.LAST_RELEASE);
+            cluster.environment.put("KUMKI_IMAGE", "kumki-release:" + ComposeProject.LAST_RELEASE);
             cluster.type("./prepare --no-build; docker compose up -d");
             cluster.ctl("wait --members 3");
             awaitPrimary();
@@ -42,13 +42,13 @@ class UpgradedClusterIT {
             cluster.pull();
             cluster.type("docker compose up -d");
             assertThat(cluster.refused("docker compose --env-file /dev/null -f ha.yml up -d"))
-                    .contains("KUMKI_DEFAULTS isn't set");
+                    .contains("compose/.env is missing");
             cluster.type("./prepare --no-build; docker compose up -d");
             assertThat(nodes()).as("with the new files").isEqualTo(nodes);
 
             awaitPrimary();
             writer.start(
-                    cluster.port("haproxy", 5000), "app", cluster.type("cat secrets/app_password"));
+                    cluster.port("haproxy", 5002), "app", cluster.type("cat secrets/app_password"));
             writer.awaitMoreRows();
             cluster.environment.put("KUMKI_IMAGE", Docker.IMAGE);
             cluster.type("./replace-image");
@@ -57,7 +57,7 @@ class UpgradedClusterIT {
             assertThat(appearance()).isEqualTo(before);
 
             List<String> upgraded = nodes();
-            cluster.environment.put("KUMKI_IMAGE", "kumki-release:" + ComposeProject.RELEASE_0_6);
+            cluster.environment.put("KUMKI_IMAGE", "kumki-release:" + ComposeProject.LAST_RELEASE);
             cluster.type("./replace-image");
             writer.awaitMoreRows();
             writer.stop();
@@ -84,15 +84,15 @@ class UpgradedClusterIT {
     }
 
     /**
-     * The services, the files, the dynamic configuration, and the answer to a change without a
+     * The services, the files, the mode of replication, and the answer to a change without a
      * password.
      */
     private String appearance() {
         return String.join(
                 "\n",
                 cluster.compose("ps --services | sort"),
-                cluster.type("cksum .env secrets/*"),
-                cluster.ctl("show-config"),
+                cluster.type("cksum secrets/*"),
+                cluster.ctl("show-config | grep -E '^(ttl|synchronous_mode|fast_failover):'"),
                 cluster.type(
                         "curl -s -w %{http_code} --cacert secrets/ca.crt -X PATCH -d '{}' https://127.0.0.1:"
                                 + cluster.port("node1", 8008)
