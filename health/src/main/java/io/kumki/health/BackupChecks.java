@@ -112,7 +112,7 @@ final class BackupChecks {
             return;
         }
         for (Report report : reports) {
-            if (!hasBackups(report) && (report.equals(leader) || wouldReportBackups(report))) {
+            if (!hasBackups(report) && (report.equals(leader) || runsKumki(report))) {
                 findings.add(
                         Check.backups
                                 .warning(
@@ -177,13 +177,9 @@ final class BackupChecks {
                         .answers(Answer.no, Question.restore);
     }
 
-    /** A standby with an older agent doesn't report whether it has backups on. */
-    private boolean wouldReportBackups(Report standby) {
-        return reports.stream()
-                .map(Report::status)
-                .anyMatch(other ->
-                        other.has(VERIFICATION)
-                                && other.path("kumki").equals(standby.status().path("kumki")));
+    /** Patroni doesn't report whether it takes backups. */
+    private static boolean runsKumki(Report standby) {
+        return standby.status().has("kumki");
     }
 
     private void age(JsonNode ofLeader) {

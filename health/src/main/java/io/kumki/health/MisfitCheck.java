@@ -27,10 +27,9 @@ final class MisfitCheck {
                 .toList();
     }
 
-    /** Agents before 0.7 don't report it. */
+    /** A member that doesn't answer may have a pooler with clients. */
     private static boolean mayHaveBeenUsed(Report report) {
-        return report.failure().isPresent()
-                || report.status().at("/pooler/used").asBoolean(report.status().has("pooler"));
+        return report.failure().isPresent() || report.status().at("/pooler/used").asBoolean();
     }
 
     private static Finding finding(String member, String misfit) {

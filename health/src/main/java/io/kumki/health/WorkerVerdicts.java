@@ -24,7 +24,7 @@ public final class WorkerVerdicts {
                     Check.citus
                             .note(
                                     "group " + group + " reports no verdict",
-                                    "This needs a newer Kumki there.")
+                                    "This needs Kumki there.")
                             .answers(Answer.unknown, Question.general()));
         }
         List<Finding> findings =
@@ -38,10 +38,7 @@ public final class WorkerVerdicts {
                                 .toList());
         for (Question question : Question.values()) {
             JsonNode reply = verdict.path("answers").path(question.name());
-            // an older agent has no such answer, and the coordinator reports its missing site
-            boolean older = question == Question.site_loss && reply.isMissingNode();
-            if (!older
-                    && !GOOD.contains(reply.path("answer").asText())
+            if (!GOOD.contains(reply.path("answer").asText())
                     && findings.stream().noneMatch(one -> one.effectOn(question).isPresent())) {
                 findings.add(
                         Check.citus

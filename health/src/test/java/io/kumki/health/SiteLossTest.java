@@ -3,7 +3,6 @@ package io.kumki.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.EtcdMember.State;
 import io.kumki.dcs.cluster.FailoverRequest;
@@ -292,13 +291,6 @@ class SiteLossTest {
                             .extracting(Finding::problem)
                             .contains("group 1: without the site a, no member would be left");
                 });
-    }
-
-    @Test
-    void anOlderWorkersVerdictAddsNothing() {
-        JsonNode older = json();
-        ((ObjectNode) older.path("answers")).remove("site_loss");
-        assertThat(WorkerVerdicts.of(1, older)).isEmpty();
     }
 
     private void witness(String config) {

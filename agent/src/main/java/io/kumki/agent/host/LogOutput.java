@@ -70,9 +70,7 @@ public final class LogOutput {
         for (String name : QUIET) {
             keep(name, Level.SEVERE);
         }
-        settings.loggers()
-                .forEach((name, value) ->
-                        withPresentName(name).forEach(one -> keep(one, level(value))));
+        settings.loggers().forEach((name, value) -> keep(name, level(value)));
     }
 
     /** How many records the log couldn't take since {@link #configure}. On any thread. */
@@ -83,16 +81,6 @@ public final class LogOutput {
             }
         }
         return 0;
-    }
-
-    /**
-     * Configurations may name a feature's package as releases up to 0.5 had it, directly below the
-     * agent's.
-     */
-    static List<String> withPresentName(String logger) {
-        String grouped =
-                logger.replaceFirst("(?<=^io.kumki.agent.)(?=restore|verify|recover)", "backup.");
-        return List.of(logger, grouped.replace("io.kumki.agent.", "io.kumki.agent.features."));
     }
 
     private static void keep(String name, Level level) {

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.TimeLimit;
 import io.kumki.health.Finding;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * An earlier release creates a cluster with {@code kumkictl init}. This build then replaces its
@@ -48,28 +51,49 @@ class EarlierInstallationIT {
     }
 
     @Test
-    void aClusterOfSixKeepsItsRowsAndLacksNoDefault() throws Exception {
-        upgradeFrom("d3249631");
+    void aClusterOfTheLastReleaseKeepsItsRowsAndStrings() throws Exception {
+        List<String> before = upgradeFrom("8f1bb2d8");
 
-        assertThat(directory.resolve("cluster.yml")).content().contains("edition: '0.6'");
-        assertThat(notes()).doesNotContain("edition");
+        assertThat(strings()).containsAll(before);
+    }
+
+    @ParameterizedTest
+    @Tag("release")
+    @ValueSource(strings = {"8135d98e", "d3249631"})
+    void anEarlierClusterKeepsItsRowsAndStrings(String commit) throws Exception {
+        List<String> before = upgradeFrom(commit);
+
+        assertThat(strings()).containsAll(before);
     }
 
     @Test
     @Tag("release")
-    void aClusterOfFiveKeepsItsRowsAndGetsNotes() throws Exception {
-        upgradeFrom("8135d98e");
+    void aClusterOfFourMovesItsAccessRulesToEtcd() throws Exception {
+        List<String> before = upgradeFrom("2a9aefd8");
 
-        assertThat(directory.resolve("cluster.yml")).content().contains("edition: '0.5'");
-        assertThat(notes()).contains("default_stall_timeout=30", "haproxy_address", "BATCH");
+        for (GeneratedMachine machine : machines) {
+            machine.linkFile();
+            assertThat(machine.update(directory))
+                    .contains("now uses the access rules of the dynamic");
+            assertThat(machine.node.config()).content().doesNotContain("hostssl");
+        }
+        assertThat(kumkictl("show-config")).contains("hostssl replication replicator");
+        kumkictl("switchover --force");
+        awaitHealthy();
+        assertHasTheRows(before);
     }
 
-    private void upgradeFrom(String commit) throws Exception {
+    /** Returns the variables that the earlier release gave the applications. */
+    private List<String> upgradeFrom(String commit) throws Exception {
         Path release = Path.of("/var/tmp/kumki-release-" + commit);
         assumeTrue(Files.exists(release), "NOT TESTED: run tools/deps/fetch-release " + commit);
         create(release);
-        List<String> strings = Files.readAllLines(directory.resolve("clients/connections.env"));
-        String settings = kumkictl("show-config");
+        List<String> strings = strings();
+        List<String> settings =
+                kumkictl("show-config")
+                        .lines()
+                        .filter(line -> !line.startsWith("edition:"))
+                        .toList();
         try (Connection application = connect(strings);
                 Statement statement = application.createStatement()) {
             statement.execute("CREATE TABLE orders AS SELECT generate_series(1, 100) AS id");
@@ -87,9 +111,25 @@ class EarlierInstallationIT {
         kumkictl("switchover --force");
         awaitHealthy();
 
-        assertThat(kumkictl("show-config")).isEqualTo(settings);
-        assertThat(Files.readAllLines(directory.resolve("clients/connections.env")))
-                .containsAll(strings.stream().filter(line -> line.contains("='")).toList());
+        assertThat(kumkictl("show-config").lines()).containsAll(settings);
+        assertThat(directory.resolve("cluster.yml"))
+                .content()
+                .contains("format: 3", "pooler: true");
+        assertThat(notes()).doesNotContain("edition");
+        for (GeneratedMachine machine : machines) {
+            assertThat(machine.node.logText()).doesNotContainPattern("WARN.*edition");
+        }
+        assertHasTheRows(strings);
+        return strings;
+    }
+
+    private List<String> strings() throws IOException {
+        return Files.readAllLines(directory.resolve("clients/connections.env")).stream()
+                .filter(line -> line.contains("='"))
+                .toList();
+    }
+
+    private void assertHasTheRows(List<String> strings) throws Exception {
         try (Connection application = connect(strings)) {
             assertThat(Sql.value(application, "SELECT count(*) FROM orders")).contains("100");
         }
@@ -129,7 +169,8 @@ class EarlierInstallationIT {
     /** Logs in as an application that has copied these lines. */
     private Connection connect(List<String> strings) throws Exception {
         String url =
-                GeneratedMachine.withTestPorts(variable(strings, "BATCH_JDBC_URL"))
+                GeneratedMachine.withTestPorts(variable(strings, "DIRECT_JDBC_URL"))
+                        .replace("&socketTimeout=7", "")
                         .replace("ca.crt", directory + "/clients/ca.crt");
         return DriverManager.getConnection(url, "app", variable(strings, "export PGPASSWORD"));
     }

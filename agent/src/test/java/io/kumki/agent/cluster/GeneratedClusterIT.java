@@ -97,7 +97,7 @@ class GeneratedClusterIT {
 
     private void start() throws IOException {
         kumkictl(
-                "init shop %s --backups %s --directory %s"
+                "init shop %s --pooler transaction --backups %s --directory %s"
                         .formatted(
                                 machines.stream()
                                         .map(machine -> machine.node.name + "=" + machine.address)

@@ -1,14 +1,28 @@
 package io.kumki.agent.cluster;
 
 import io.kumki.agent.postgres.InstalledPostgres;
+import io.kumki.ctl.console.Console;
+import io.kumki.ctl.install.update.MemberUpdate;
+import io.kumki.ctl.session.EtcdStores;
+import io.kumki.ctl.session.Kumkictl;
+import io.kumki.ctl.session.Surroundings;
+import io.kumki.ctl.setup.Bundle;
+import io.kumki.ctl.setup.BundleFile;
 import io.kumki.dcs.FreePort;
+import java.io.BufferedReader;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
+import java.io.Reader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -41,6 +55,44 @@ final class GeneratedMachine {
     String installation(Path directory) {
         return "install %s/%s.kumki --root %s --data-dir %s --bin-dir %s --pooler"
                 .formatted(directory, node.name, node.dir, node.data(), InstalledPostgres.BIN);
+    }
+
+    /** The agent's file, where {@code kumkictl install} looks for it. */
+    Path file() {
+        return node.dir.resolve("etc/kumki/kumki.yml");
+    }
+
+    /** Lets {@link #update} change the file with the test's ports. */
+    void linkFile() throws IOException {
+        Files.delete(file());
+        Files.createSymbolicLink(file(), node.config());
+    }
+
+    /** What {@code kumkictl install} does on a member, with a signal in the place of systemd. */
+    String update(Path directory) throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
+        try (EtcdStores stores = new EtcdStores()) {
+            Surroundings surroundings =
+                    new Surroundings(
+                            new Console(new BufferedReader(Reader.nullReader()), out, out, false),
+                            Map.of(),
+                            Clock.systemUTC(),
+                            Thread::sleep,
+                            new Random(1),
+                            stores,
+                            file());
+            MemberUpdate update =
+                    new MemberUpdate(
+                            new Kumkictl(surroundings).session(),
+                            Bundle.class.cast(
+                                    BundleFile.read(directory.resolve(node.name + ".kumki"))),
+                            node.dir,
+                            () -> TestNode.signal("HUP", node.agentPid()));
+            update.writeFiles();
+            update.changeCluster();
+        }
+        return bytes.toString(StandardCharsets.UTF_8);
     }
 
     Path tls(String file) {

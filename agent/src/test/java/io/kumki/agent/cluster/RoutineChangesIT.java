@@ -3,32 +3,19 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.common.sql.Sql;
-import io.kumki.ctl.console.Console;
-import io.kumki.ctl.install.update.MemberUpdate;
-import io.kumki.ctl.session.EtcdStores;
-import io.kumki.ctl.session.Kumkictl;
-import io.kumki.ctl.session.Surroundings;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.BundleFile;
 import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.dcs.TimeLimit;
-import java.io.BufferedReader;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.io.Reader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
-import java.util.Random;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -99,7 +86,7 @@ class RoutineChangesIT {
 
     private void start() throws IOException {
         operator(
-                "init shop pg-4=%s pg-5=%s --clients 10.0.1.0/24 --backups %s"
+                "init shop pg-4=%s pg-5=%s --clients 10.0.1.0/24 --pooler transaction --backups %s"
                         .formatted(
                                 first.address,
                                 second.address,
@@ -110,9 +97,7 @@ class RoutineChangesIT {
                 machine.startEtcd();
             }
             machine.startAgent();
-            // so that an update changes the file with the test's ports
-            Files.delete(nodeFile(machine));
-            Files.createSymbolicLink(nodeFile(machine), machine.node.config());
+            machine.linkFile();
             kumkictl(0, "wait --for leader --timeout " + TimeLimit.scaled(LIMIT).toSeconds());
         }
         kumkictl(0, "edit-config --force -s loop_wait=2 -p log_statement=ddl");
@@ -175,7 +160,7 @@ class RoutineChangesIT {
 
         assertThat(install(second)).contains(IN_FORCE).doesNotContain("Warning");
 
-        assertThat(nodeFile(second)).content().doesNotContain("next_password");
+        assertThat(second.file()).content().doesNotContain("next_password");
         Await.until(
                 "the pooler's new password",
                 LIMIT,
@@ -220,7 +205,7 @@ class RoutineChangesIT {
 
         for (GeneratedMachine machine : machines) {
             install(machine);
-            assertThat(nodeFile(machine))
+            assertThat(machine.file())
                     .content()
                     .contains(bundle(machine).passwords().of(Passwords.Use.replication))
                     .doesNotContain("next_password");
@@ -294,30 +279,8 @@ class RoutineChangesIT {
         }
     }
 
-    /** What {@code kumkictl install} does on a member, with a signal in the place of systemd. */
     private String install(GeneratedMachine machine) throws IOException {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        PrintStream out = new PrintStream(bytes, true, StandardCharsets.UTF_8);
-        try (EtcdStores stores = new EtcdStores()) {
-            Surroundings surroundings =
-                    new Surroundings(
-                            new Console(new BufferedReader(Reader.nullReader()), out, out, false),
-                            Map.of(),
-                            Clock.systemUTC(),
-                            Thread::sleep,
-                            new Random(1),
-                            stores,
-                            nodeFile(machine));
-            MemberUpdate update =
-                    new MemberUpdate(
-                            new Kumkictl(surroundings).session(),
-                            bundle(machine),
-                            machine.node.dir,
-                            () -> TestNode.signal("HUP", machine.node.agentPid()));
-            update.writeFiles();
-            update.changeCluster();
-        }
-        return bytes.toString(StandardCharsets.UTF_8);
+        return machine.update(directory);
     }
 
     private static String variable(String output, String name) {
@@ -334,15 +297,11 @@ class RoutineChangesIT {
         return Bundle.class.cast(BundleFile.read(directory.resolve(machine.node.name + ".kumki")));
     }
 
-    private static Path nodeFile(GeneratedMachine machine) {
-        return machine.node.dir.resolve("etc/kumki/kumki.yml");
-    }
-
     private void operator(String words) {
         kumkictl(0, words + " --directory " + directory);
     }
 
     private String kumkictl(int exitCode, String words) {
-        return InProcessCtl.run(nodeFile(first), exitCode, words);
+        return InProcessCtl.run(first.file(), exitCode, words);
     }
 }

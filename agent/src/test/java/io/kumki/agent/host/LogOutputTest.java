@@ -2,9 +2,6 @@ package io.kumki.agent.host;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.agent.features.backup.restore.Restorer;
-import io.kumki.agent.features.pooler.Pooler;
-import io.kumki.agent.node.HaLoop;
 import io.kumki.common.logging.FieldLogging;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,16 +78,5 @@ class LogOutputTest {
                 .endsWith(
                         "\"levelname\":\"INFO\",\"message\":\"operation ended\",\"member\":\"pg-1\","
                                 + "\"tookMs\":2801,\"site\":\"a\"}\n");
-    }
-
-    @Test
-    void theLoggersOfFeaturesKeepTheirEarlierNames() {
-        assertThat(LogOutput.withPresentName("io.kumki.agent.pooler"))
-                .contains(Pooler.class.getPackageName());
-        assertThat(LogOutput.withPresentName("io.kumki.agent.restore.Restorer"))
-                .contains(Restorer.class.getName());
-        assertThat(LogOutput.withPresentName("io.kumki.agent.node"))
-                .contains(HaLoop.class.getPackageName());
-        assertThat(LogOutput.withPresentName("io.grpc")).containsOnly("io.grpc");
     }
 }

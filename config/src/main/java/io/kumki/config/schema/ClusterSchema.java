@@ -3,7 +3,6 @@ package io.kumki.config.schema;
 import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSetting.Validation;
 import io.kumki.dcs.cluster.CrossSite;
-import io.kumki.dcs.cluster.Edition;
 import io.kumki.dcs.cluster.SettingType;
 import java.util.Comparator;
 import java.util.Map;
@@ -84,8 +83,6 @@ final class ClusterSchema {
             case SettingType.Synchronous _ -> SpecialForms.SYNCHRONOUS_MODE;
             case SettingType.SiteChoice _ ->
                     asMembersRead(type, "one of " + String.join(", ", CrossSite.words()));
-            case SettingType.EditionName _ ->
-                    asMembersRead(type, "one of " + String.join(", ", Edition.names()));
             case SettingType.SiteNames _ ->
                     asMembersRead(
                             type,
@@ -107,7 +104,6 @@ final class ClusterSchema {
             case SettingType.TimeSpan _,
                     SettingType.Synchronous _,
                     SettingType.SiteChoice _,
-                    SettingType.EditionName _,
                     SettingType.Unsupported _ ->
                     form(type).expected();
         };

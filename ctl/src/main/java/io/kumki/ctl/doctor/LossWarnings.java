@@ -103,7 +103,7 @@ public record LossWarnings(Session session) {
     }
 
     /**
-     * @param listed the permanent slots in that database, which an older leader doesn't report
+     * @param listed the permanent slots in that database, which Patroni doesn't report
      */
     public void ofReplacedDatabase(ClusterView view, String database, List<String> listed) {
         LossFacts losses = ask(view);

@@ -254,9 +254,10 @@ public final class Arrival {
                 "The directory clients from kumkictl init has haproxy.cfg, "
                         + bundle.cluster().serverFiles().authorities()
                         + " and the password.");
-        if (!session.config().value("pgbouncer.enabled").equals(Optional.of("true"))) {
+        if (bundle.cluster().hasPoolers()
+                && !session.config().value("pgbouncer.enabled").equals(Optional.of("true"))) {
             print(
-                    "The pooler is off. It is optional, and needs PgBouncer 1.22 or newer (docs/tasks/pooler.md).");
+                    "This machine's pooler is off. It needs PgBouncer 1.22 or newer (docs/tasks/pooler.md).");
         }
     }
 

@@ -29,7 +29,6 @@ import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Adoption;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Machine;
-import io.kumki.dcs.cluster.ChangedDefault;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -185,14 +184,10 @@ public record FirstInstallation(Session session, Bundle bundle, InstallRequest r
     }
 
     static void printDefaults(MachineFiles files, Console console) {
-        if (files.bundle().cluster().has(ChangedDefault.TUNING)) {
-            console.print(
-                    "Sized for this machine, unless the dynamic configuration (kumkictl edit-config) has other values:\n  "
-                            + sizes(files));
-        }
-        if (files.bundle().cluster().has(ChangedDefault.LOG_FILES)) {
-            console.print("PostgreSQL's log is in " + ServerLog.DIRECTORY + ".");
-        }
+        console.print(
+                "Sized for this machine, unless the dynamic configuration (kumkictl edit-config) has other values:\n  "
+                        + sizes(files));
+        console.print("PostgreSQL's log is in " + ServerLog.DIRECTORY + ".");
     }
 
     /** The check of the ports reports one that stays. */

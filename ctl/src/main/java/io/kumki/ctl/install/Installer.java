@@ -24,7 +24,6 @@ import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Credentials;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
-import io.kumki.dcs.cluster.ChangedDefault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -209,9 +208,7 @@ public record Installer(Session session, Bundle bundle, InstallRequest request)
     /** The first etcd server isn't ready until a second one runs, so this doesn't wait. */
     private void start() {
         LocalProgram.require("systemctl", "daemon-reload");
-        if (bundle.cluster().has(ChangedDefault.LOG_FILES)) {
-            ServerLog.start();
-        }
+        ServerLog.start();
         SystemdUnit.of(bundle.machine())
                 .forEach(unit -> unit.control("enable", "--now", "--no-block"));
     }

@@ -48,7 +48,7 @@ public final class BundleFile {
     public static byte[] toZip(MachineBundle bundle) throws IOException {
         Map<String, String> entries = bundle.tlsFiles();
         entries.put(MACHINE, bundle.machine().name());
-        entries.put(DescriptionFile.NAME, DescriptionFile.forMachine(bundle.cluster()));
+        entries.put(DescriptionFile.NAME, DescriptionFile.text(bundle.cluster()));
         if (bundle instanceof Bundle member) {
             entries.put(Passwords.FILE, member.passwords().text());
             entries.put(StorageOptions.FILE, member.storage().text());

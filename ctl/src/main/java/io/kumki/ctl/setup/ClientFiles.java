@@ -2,11 +2,9 @@ package io.kumki.ctl.setup;
 
 import io.kumki.config.HostPort;
 import io.kumki.ctl.setup.Defaults.Choice;
-import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -71,13 +69,13 @@ public final class ClientFiles {
 
     /**
      * The connection strings of a further application, as variables for a shell. No program uses
-     * them yet, so they suit long work in every edition.
+     * them yet, so they suit long work.
      *
      * @param password empty if it isn't known
      */
     public static String connections(
             Description installed, Clients application, Optional<String> password) {
-        return connections(installed, application, password, new Defaults(Edition.UNNAMED));
+        return connections(installed, application, password, Defaults.STANDARD);
     }
 
     private static String connections(
@@ -98,27 +96,14 @@ public final class ClientFiles {
                                 installed.clients().maxReadLag()),
                         installed.options(),
                         installed.revision());
-        Template file = new Template("connections.env");
-        Map.of("POOLER", Machine.POOLER_PORT, "DIRECT", Machine.POSTGRES_PORT)
-                .forEach((way, port) -> {
-                    String libpq = way + "_URL";
-                    String jdbc = way + "_JDBC_URL";
-                    file.with(libpq, url(cluster, port, defaults.get(Choice.valueOf(libpq))))
-                            .with(jdbc, jdbcUrl(cluster, port, defaults.get(Choice.valueOf(jdbc))))
-                            .with(
-                                    libpq + "_WITH_TIMEOUT",
-                                    url(cluster, port, TimeLimits.SHORT.libpq()))
-                            .with(
-                                    jdbc + "_WITH_TIMEOUT",
-                                    jdbcUrl(cluster, port, TimeLimits.SHORT.jdbc()));
-                });
-        return file.with("long_work", endLongWork(defaults) ? END_LONG_WORK : "")
+        String poolers =
+                strings("connections-pooled.env", "POOLER", Machine.POOLER_PORT, cluster, defaults)
+                        .text();
+        return strings("connections.env", "DIRECT", Machine.POSTGRES_PORT, cluster, defaults)
+                .with("poolers", cluster.hasPoolers() ? "\n\n" + poolers : "")
+                .with("long_work", endLongWork(defaults) ? END_LONG_WORK : "")
                 .with("name", cluster.name())
-                .with("haproxy", HostPort.inUrl(cluster.haproxyHost()))
-                .with("tls", tls(cluster))
                 .with("root", cluster.serverFiles().authorities())
-                .with("role", cluster.clients().role())
-                .with("database", cluster.clients().database())
                 .with(
                         "password",
                         password.map(text ->
@@ -132,8 +117,24 @@ public final class ClientFiles {
                 .text();
     }
 
+    /** Fills in the strings whose names begin with {@code way}, and the parts of HAProxy's. */
+    private static Template strings(
+            String template, String way, int port, Description cluster, Defaults defaults) {
+        String libpq = way + "_URL";
+        String jdbc = way + "_JDBC_URL";
+        return new Template(template)
+                .with(libpq, url(cluster, port, defaults.get(Choice.valueOf(libpq))))
+                .with(jdbc, jdbcUrl(cluster, port, defaults.get(Choice.valueOf(jdbc))))
+                .with(libpq + "_WITH_TIMEOUT", url(cluster, port, TimeLimits.SHORT.libpq()))
+                .with(jdbc + "_WITH_TIMEOUT", jdbcUrl(cluster, port, TimeLimits.SHORT.jdbc()))
+                .with("haproxy", HostPort.inUrl(cluster.haproxyHost()))
+                .with("tls", tls(cluster))
+                .with("role", cluster.clients().role())
+                .with("database", cluster.clients().database());
+    }
+
     /** Whether a string whose name doesn't say so has a limit that ends long work. */
-    public static boolean endLongWork(Defaults defaults) {
+    private static boolean endLongWork(Defaults defaults) {
         return Stream.of(Choice.values()).map(defaults::get).anyMatch(TimeLimits::endLongWork);
     }
 

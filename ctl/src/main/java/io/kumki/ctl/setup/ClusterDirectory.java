@@ -93,7 +93,7 @@ public record ClusterDirectory(Path path) {
 
     /** Writes the next revision. A change that is refused writes nothing. */
     public List<Bundle> update(UnaryOperator<Description> change, Instant now) throws IOException {
-        return update(change, next -> new Secrets(passwords(), storage(next)), now);
+        return update(change, _ -> new Secrets(passwords(), storage()), now);
     }
 
     /** Writes the next revision, with certificates that the company's CA has signed. */
@@ -119,7 +119,7 @@ public record ClusterDirectory(Path path) {
     public List<Bundle> renewPasswords(Instant now) throws IOException {
         return update(
                 UnaryOperator.identity(),
-                next -> new Secrets(passwords().renewed(next.revision().number()), storage(next)),
+                next -> new Secrets(passwords().renewed(next.revision().number()), storage()),
                 now);
     }
 
@@ -136,7 +136,7 @@ public record ClusterDirectory(Path path) {
                         throw new CtlException(
                                 "the cluster was set up with --no-backups, so it has no storage options. See docs/tasks/backup.md");
                     }
-                    StorageOptions all = given.namesType() ? given : given.over(storage(next));
+                    StorageOptions all = given.namesType() ? given : given.over(storage());
                     return new Secrets(passwords(), all.writtenIn(next.revision().number()));
                 },
                 now);
@@ -146,13 +146,8 @@ public record ClusterDirectory(Path path) {
             UnaryOperator<Description> change, Function<Description, Secrets> secrets, Instant now)
             throws IOException {
         try (var _ = Disk.lock(path.resolve(".lock"))) {
-            Path file = path.resolve(DescriptionFile.NAME);
-            String text = Disk.read(file);
-            Description before = DescriptionFile.parse(text, file.toString());
-            boolean recorded = DescriptionFile.recordsEdition(text, file.toString());
-            if (!recorded) {
-                before = before.with(new EarlierDirectory(path).defaults(before));
-            }
+            FormatUpgrade stored = new FormatUpgrade(path);
+            Description before = stored.description();
             Description after = change.apply(before).nextRevision();
             if (after.revision().trustedCas().getLast()
                     > before.revision().trustedCas().getLast()) {
@@ -160,10 +155,8 @@ public record ClusterDirectory(Path path) {
             }
             Secrets next = secrets.apply(after);
             List<MachineBundle> all = bundles(after, next, now);
-            if (!recorded) {
-                // first, because the new files would mislead a second guess
-                Disk.write(file, DescriptionFile.text(before), Disk.Access.PUBLIC);
-            }
+            // first, because the new files in clients would mislead a second attempt
+            stored.write();
             List<Bundle> bundles = write(after, next, all);
             for (Machine old : before.layout().all()) {
                 if (after.layout().all().stream()
@@ -175,11 +168,9 @@ public record ClusterDirectory(Path path) {
         }
     }
 
-    /** Whether the next change must guess the edition without the clients' files. */
-    public boolean lacksSignsOfEdition() {
-        Path file = path.resolve(DescriptionFile.NAME);
-        return !new EarlierDirectory(path).hasClientsFiles()
-                && !DescriptionFile.recordsEdition(Disk.read(file), file.toString());
+    /** What the next change will record, if the directory has an earlier format. */
+    public List<String> conversion() {
+        return new FormatUpgrade(path).report();
     }
 
     public Path bundleFile(Machine machine) {
@@ -220,9 +211,7 @@ public record ClusterDirectory(Path path) {
         if (revision == 1 || secrets.storage().changedIn() == revision) {
             Disk.write(
                     secret(StorageOptions.FILE),
-                    cluster.options().defaults().hasLiteralStorage()
-                            ? secrets.storage().text()
-                            : secrets.storage().quotedText(),
+                    secrets.storage().quotedText(),
                     Disk.Access.PRIVATE);
         }
         // before the bundles, so that none is ever newer than the description
@@ -301,12 +290,9 @@ public record ClusterDirectory(Path path) {
         return readSecret(Passwords.FILE, Passwords::parse);
     }
 
-    private StorageOptions storage(Description cluster) {
-        return readSecret(
-                StorageOptions.FILE,
-                cluster.options().defaults().hasLiteralStorage()
-                        ? StorageOptions::parseLiterally
-                        : StorageOptions::parse);
+    private StorageOptions storage() {
+        return StorageOptions.parse(
+                new FormatUpgrade(path).storage(), secret(StorageOptions.FILE).toString());
     }
 
     private Credentials issue(String kind, Revision revision, List<String> hosts, Instant now) {

@@ -67,12 +67,13 @@ public final class DeployScript {
         String etcd = cluster.layout().externalEtcd().isEmpty() ? "etcd " : "";
         return cluster.layout().isWitness(machine)
                 ? etcd.strip()
-                : "postgresql%s %spgbackrest pgbouncer"
+                : "postgresql%s %spgbackrest%s"
                         .formatted(
                                 cluster.options()
                                         .adoption()
                                         .map(adoption -> "-" + adoption.major())
                                         .orElse(""),
-                                etcd);
+                                etcd,
+                                cluster.hasPoolers() ? " pgbouncer" : "");
     }
 }

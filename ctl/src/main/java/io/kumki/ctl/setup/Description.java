@@ -1,8 +1,6 @@
 package io.kumki.ctl.setup;
 
 import io.kumki.ctl.console.CtlException;
-import io.kumki.dcs.cluster.ChangedDefault;
-import io.kumki.dcs.cluster.Edition;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -26,6 +24,7 @@ public record Description(
             Optional<String> backups,
             boolean restCertificates,
             boolean fastFailover,
+            Pooling pooling,
             Defaults defaults,
             Optional<Adoption> adoption,
             DataPlaces volumes,
@@ -54,11 +53,6 @@ public record Description(
             throw new CtlException(
                     "a Citus cluster can't adopt a running server. Leave out --adopt and load a dump, or see \"Make an existing cluster the coordinator\" in docs/start/citus.md");
         }
-        if (layout.citus()
-                && !options.defaults().edition().has(ChangedDefault.SHARED_ACCESS_RULES)) {
-            throw new CtlException(
-                    "the machines have groups, but the edition 0.4 has no Citus. Remove the groups");
-        }
     }
 
     /** Whether a member or a client may use IPv6. */
@@ -80,12 +74,9 @@ public record Description(
         return options.companyCa() ? Credentials.Names.COMPANY : Credentials.Names.NODE;
     }
 
-    public Edition edition() {
-        return options.defaults().edition();
-    }
-
-    public boolean has(ChangedDefault change) {
-        return edition().has(change);
+    /** Whether the clients' files lead to poolers. */
+    public boolean hasPoolers() {
+        return options.pooling() != Pooling.NONE;
     }
 
     /** The adoption is forgotten together with its machine. */
@@ -106,6 +97,7 @@ public record Description(
                 options.backups(),
                 options.restCertificates(),
                 options.fastFailover(),
+                options.pooling(),
                 defaults,
                 adoption,
                 options.volumes(),

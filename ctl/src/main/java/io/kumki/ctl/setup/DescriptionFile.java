@@ -1,6 +1,6 @@
 package io.kumki.ctl.setup;
 
-import io.kumki.dcs.cluster.Edition;
+import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.cluster.Site;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 public final class DescriptionFile {
 
     public static final String NAME = "cluster.yml";
+
+    /** Kumki 0.7.0 and earlier refuse this key, and would misread the file without it. */
+    static final int FORMAT = 3;
 
     private static final List<String> KEYS =
             List.of(
@@ -33,7 +36,8 @@ public final class DescriptionFile {
                     "backups",
                     "rest_certificates",
                     "fast_failover",
-                    "edition",
+                    "pooler",
+                    "format",
                     "overrides",
                     "adopt",
                     "data_dir",
@@ -45,42 +49,17 @@ public final class DescriptionFile {
                     "revision",
                     "ca_step");
 
-    private static final String ABOUT_EDITION =
-            "# The cluster's defaults. Read docs/reference/editions.md before you change them.";
-
-    /** A comment in the file of 0.5.0, which has the same {@code edition: 2} as that of 0.6.0. */
-    private static final String ONLY_BEFORE_0_6 = "# You may edit the next four.";
-
     private DescriptionFile() {}
 
     /** Throws a {@link CtlException} that names {@code file} and the mistake. */
     public static Description parse(String text, String file) {
-        return YamlFields.read(text, file, KEYS, fields -> description(fields, text));
+        return YamlFields.readTree(
+                text,
+                file,
+                tree -> description(new YamlFields(FormatUpgrade.upgraded(tree, text), KEYS)));
     }
 
-    /** False for the file of an earlier release, whose edition {@link #parse} only guesses. */
-    static boolean recordsEdition(String text, String file) {
-        return YamlFields.read(text, file, KEYS, DescriptionFile::recordsEdition);
-    }
-
-    private static boolean recordsEdition(YamlFields fields) {
-        return fields.has("edition") && !fields.word("edition").matches("[12]");
-    }
-
-    private static Edition edition(YamlFields fields, String text) {
-        // without this line, a newer cluster would silently get the oldest defaults
-        if (recordsEdition(fields) || (text.contains(ABOUT_EDITION) && !fields.has("edition"))) {
-            return Defaults.edition("edition", fields.word("edition"));
-        }
-        if (!fields.has("edition") || fields.word("edition").equals("1")) {
-            return Edition.V0_4;
-        }
-        return Edition.inBundle(text)
-                .filter(named -> named != Edition.V0_4)
-                .orElse(text.contains(ONLY_BEFORE_0_6) ? Edition.V0_5 : Edition.V0_6);
-    }
-
-    private static Defaults defaults(YamlFields fields, String text) {
+    private static Defaults defaults(YamlFields fields) {
         SortedMap<Defaults.Choice, String> overrides = new TreeMap<>();
         if (fields.has("overrides")) {
             YamlFields given = fields.mapping("overrides", Defaults.Choice.KEYS);
@@ -88,10 +67,15 @@ public final class DescriptionFile {
                     .filter(choice -> given.has(choice.name()))
                     .forEach(choice -> overrides.put(choice, given.text(choice.name())));
         }
-        return new Defaults(edition(fields, text), overrides);
+        return new Defaults(overrides);
     }
 
-    private static Description description(YamlFields fields, String text) {
+    private static Description description(YamlFields fields) {
+        if (fields.count("format") != FORMAT) {
+            throw new CtlException(
+                    "format is %d, but must be %d. A later format needs a newer Kumki"
+                            .formatted(fields.count("format"), FORMAT));
+        }
         return new Description(
                 fields.text("name"),
                 new Layout(
@@ -119,7 +103,8 @@ public final class DescriptionFile {
                         fields.textOrFalse("backups"),
                         fields.flag("rest_certificates"),
                         fields.flag("fast_failover"),
-                        defaults(fields, text),
+                        Pooling.parse("pooler", fields.word("pooler")),
+                        defaults(fields),
                         fields.optionalText("adopt").map(value -> Adoption.parse("adopt", value)),
                         new DataPlaces(
                                 fields.optionalText("data_dir"), fields.optionalText("wal_dir")),
@@ -158,29 +143,8 @@ public final class DescriptionFile {
                 : Optional.empty();
     }
 
-    /** For the operator's directory. */
-    static String text(Description cluster) {
-        Defaults defaults = cluster.options().defaults();
-        String overrides =
-                defaults.overrides().entrySet().stream()
-                        .map(one -> "\n  " + one.getKey() + ": " + Template.quoted(one.getValue()))
-                        .collect(Collectors.joining());
-        return text(
-                cluster,
-                cluster.clients().maxReadLag(),
-                "\n\n%s\nedition: '%s'".formatted(ABOUT_EDITION, defaults.edition())
-                        + (overrides.isEmpty() ? "" : "\noverrides:" + overrides));
-    }
-
-    /**
-     * For a bundle, which a machine with an earlier release must accept. Only HAProxy needs the
-     * limit of the lag.
-     */
-    public static String forMachine(Description cluster) {
-        return text(cluster, Optional.empty(), "\n" + cluster.edition().bundleLine());
-    }
-
-    private static String text(Description cluster, Optional<String> maxReadLag, String defaults) {
+    /** For the operator's directory, the bundles and each machine's record. */
+    public static String text(Description cluster) {
         Layout layout = cluster.layout();
         return new Template(NAME)
                 .with("name", cluster.name())
@@ -205,7 +169,8 @@ public final class DescriptionFile {
                                 .orElse(""))
                 .with(
                         "max_read_lag",
-                        maxReadLag
+                        cluster.clients()
+                                .maxReadLag()
                                 .map(lag ->
                                         "\n# A standby that is further behind gets no new connections from HAProxy:\nmax_read_lag: "
                                                 + lag)
@@ -215,17 +180,29 @@ public final class DescriptionFile {
                 .with("backups", cluster.options().backups().orElse("false"))
                 .with("rest_certificates", cluster.options().restCertificates())
                 .with("fast_failover", cluster.options().fastFailover())
-                .with(
-                        "origin",
-                        newerOptions(cluster.options()) + adoption(cluster.options()) + defaults)
+                .with("pooler", cluster.options().pooling())
+                .with("origin", rareOptions(cluster.options()) + adoption(cluster.options()))
+                .with("overrides", overrides(cluster.options().defaults()))
+                .with("format", FORMAT)
                 .with("id", cluster.revision().id())
                 .with("revision", cluster.revision().number())
                 .with("ca_step", cluster.revision().caStep())
                 .text();
     }
 
-    /** An earlier release refuses these keys, so they appear only where they are used. */
-    private static String newerOptions(Description.Options options) {
+    private static String overrides(Defaults defaults) {
+        return defaults.overrides().isEmpty()
+                ? ""
+                : "\n# Addresses and time limits for the files in clients (docs/reference/machines.md):\noverrides:"
+                        + defaults.overrides().entrySet().stream()
+                                .map(one ->
+                                        Template.line(
+                                                "  " + one.getKey(), Optional.of(one.getValue())))
+                                .collect(Collectors.joining());
+    }
+
+    /** These keys appear only where they are used. */
+    private static String rareOptions(Description.Options options) {
         return Template.line("data_dir", options.volumes().data())
                 + Template.line("wal_dir", options.volumes().wal())
                 + Template.line("etcd_user", options.etcd().user())
@@ -246,7 +223,6 @@ public final class DescriptionFile {
                 .orElse("");
     }
 
-    /** A release without Citus or sites refuses their keys, and so the whole bundle. */
     private static String line(Machine machine) {
         String group = machine.group().isPresent() ? ", group: " + machine.group().getAsInt() : "";
         return "  - {name: '%s', address: %s, etcd: %s, added: %s%s%s}\n"

@@ -101,7 +101,11 @@ public final class HaproxyFile {
                 .with("lag", cluster.clients().maxReadLag().map(lag -> "?lag=" + lag).orElse(""))
                 .with(
                         "pooled",
-                        pooled(members, bind(cluster, Defaults.Choice.pooler_address, 5002)))
+                        cluster.hasPoolers()
+                                ? pooled(
+                                        members,
+                                        bind(cluster, Defaults.Choice.pooler_address, 5002))
+                                : "")
                 .with("tls", tls("/etc/haproxy/ca.crt"))
                 .text();
     }
@@ -137,8 +141,12 @@ public final class HaproxyFile {
         }
         String pooler = address(cluster, Defaults.Choice.pooler_address);
         return Optional.of(
-                "HAProxy's ports 5000 and 5001 listen on all addresses, and its port 5002 on %s. To choose one address for all three, set haproxy_address in cluster.yml."
-                        .formatted(pooler.isEmpty() ? "all addresses" : pooler));
+                "HAProxy's ports 5000 and 5001 listen on all addresses%s. To choose one address for all ports, set haproxy_address in cluster.yml."
+                        .formatted(
+                                cluster.hasPoolers()
+                                        ? ", and its port 5002 on "
+                                                + (pooler.isEmpty() ? "all addresses" : pooler)
+                                        : ""));
     }
 
     private static String servers(

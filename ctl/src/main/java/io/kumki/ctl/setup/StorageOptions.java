@@ -31,6 +31,9 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
     private static final String TYPE = "repo1-type";
     static final String CHANGED = "# Changed in revision ";
 
+    /** A file with this line can hold any value, also one that quotes can't enclose. */
+    private static final String LITERAL = "# Each value is the whole rest of its line.";
+
     private static final Pattern NAME =
             Pattern.compile(
                     "(?!.*cmd)repo1-(?:type|bundle|block|(?:s3|gcs|azure|sftp|storage)-[a-z-]+)");
@@ -81,15 +84,30 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
      * line. It doesn't show the value, which may be a secret.
      */
     public static StorageOptions parse(String text, String file) {
-        return parse(text, file, StorageOptions::value);
+        return text.lines().map(String::strip).anyMatch(LITERAL::equals)
+                ? parseLiterally(text, file)
+                : parse(text, file, StorageOptions::value);
     }
 
     /**
      * Like {@link #parse}, but a value is the whole rest of its line, as for pgBackRest. Bundles
-     * have that form, and so has the directory of the edition 0.4.
+     * have that form.
      */
     static StorageOptions parseLiterally(String text, String file) {
         return parse(text, file, value -> Optional.of(value).filter(all -> all.matches("\\P{C}+")));
+    }
+
+    /** Gives a literal text the form in which {@link #parse} reads the same values. */
+    static String keptLiteral(String text, String file) {
+        return text.contains(LITERAL)
+                        || parseLiterally(text, file).values().values().stream()
+                                .allMatch(value -> readsAs(value, value))
+                ? text
+                : LITERAL + "\n" + text;
+    }
+
+    private static boolean readsAs(String written, String value) {
+        return value(written).equals(Optional.of(value));
     }
 
     private static StorageOptions parse(
@@ -193,10 +211,15 @@ public record StorageOptions(SortedMap<String, String> values, int changedIn) {
 
     /** For {@link #parse}, which would otherwise see a comment in some values. */
     String quotedText() {
-        return text(value ->
-                value(value).equals(Optional.of(value))
-                        ? value
-                        : (value.contains("\"") ? "'%s'" : "\"%s\"").formatted(value));
+        return values.values().stream().allMatch(value -> readsAs(quoted(value), value))
+                ? text(StorageOptions::quoted)
+                : LITERAL + "\n" + text();
+    }
+
+    private static String quoted(String value) {
+        return readsAs(value, value)
+                ? value
+                : (value.contains("\"") ? "'%s'" : "\"%s\"").formatted(value);
     }
 
     private String text(UnaryOperator<String> form) {

@@ -1,8 +1,5 @@
 package io.kumki.ctl.setup;
 
-import io.kumki.dcs.cluster.ChangedDefault;
-import io.kumki.dcs.cluster.Edition;
-
 /** The options that end a connection, as they stand in a string for libpq and in one for pgjdbc. */
 record TimeLimits(String libpq, String jdbc) {
 
@@ -21,17 +18,6 @@ record TimeLimits(String libpq, String jdbc) {
             new TimeLimits(
                     "connect_timeout=3&tcp_user_timeout=5000&keepalives_idle=2&keepalives_interval=1",
                     "connectTimeout=2&socketTimeout=7");
-
-    private static final TimeLimits ONLY_TO_CONNECT =
-            new TimeLimits("connect_timeout=3", "connectTimeout=3");
-
-    /** Those of the strings {@code POOLER} and {@code DIRECT}. */
-    static TimeLimits of(Edition edition) {
-        if (edition.has(ChangedDefault.STRINGS_FOR_LONG_WORK)) {
-            return FOR_LONG_WORK;
-        }
-        return edition.has(ChangedDefault.STRINGS_WITH_LIMITS) ? SHORT : ONLY_TO_CONNECT;
-    }
 
     static boolean endLongWork(String options) {
         return options.matches(".*(tcp_user_timeout|socketTimeout)=[1-9].*");

@@ -37,6 +37,11 @@ final class YamlFields {
 
     /** Reads a file's text. Every error names the file. */
     static <T> T read(String text, String file, List<String> keys, Function<YamlFields, T> reader) {
+        return readTree(text, file, tree -> reader.apply(new YamlFields(tree, keys)));
+    }
+
+    /** Like {@link #read}, for a reader that checks the keys itself. */
+    static <T> T readTree(String text, String file, Function<@Nullable Object, T> reader) {
         List<YamlReader.DuplicateKey> twice = new ArrayList<>();
         try {
             Object tree = YamlReader.parse(text, twice::add);
@@ -47,7 +52,7 @@ final class YamlFields {
                                         twice.getFirst().secondLine(),
                                         Syntax.shown(twice.getFirst().key())));
             }
-            return reader.apply(new YamlFields(tree, keys));
+            return reader.apply(tree);
         } catch (YamlReader.InvalidYamlException e) {
             throw new CtlException(file + " " + e.getMessage(), e);
         } catch (CtlException e) {

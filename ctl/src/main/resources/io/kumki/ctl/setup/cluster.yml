@@ -12,7 +12,7 @@ members_networks: {{members_networks}}
 # The networks from which only other roles log in:
 clients: {{clients}}
 # More names for the certificates, such as that of a load balancer:
-client_names: {{client_names}}{{haproxy_address}}{{max_read_lag}}
+client_names: {{client_names}}{{haproxy_address}}{{max_read_lag}}{{overrides}}
 # The URLs of etcd, if the machines don't run it:
 external_etcd: {{external_etcd}}
 
@@ -21,9 +21,14 @@ database: '{{database}}'
 role: '{{role}}'
 backups: {{backups}}
 rest_certificates: {{rest_certificates}}
-fast_failover: {{fast_failover}}{{origin}}
+fast_failover: {{fast_failover}}
+# session, transaction or false (docs/tasks/pooler.md). The files in clients follow it at once.
+pooler: {{pooler}}{{origin}}
 
 # With these, a machine recognises another cluster's bundle, an older bundle, and a change of the CAs.
 id: '{{id}}'
 revision: {{revision}}
 ca_step: {{ca_step}}
+
+# The version of this file's keys. Keep this line.
+format: {{format}}

@@ -54,9 +54,9 @@ postgresql:
       sslrootcert: {{server_root}}
 {{server}}
 
-# Most drivers need PgBouncer 1.22 or newer. Keep this section the same on all members.
+# See docs/tasks/pooler.md. Keep this section the same on all members.
 pgbouncer:
-  enabled: {{pooler}}
+  enabled: {{pooler}}{{pool_mode}}
 {{pooler_listen}}
   auth_password: {{pooler_password}}
 

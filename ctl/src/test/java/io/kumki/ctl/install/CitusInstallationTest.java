@@ -13,8 +13,8 @@ import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.EtcdAccount;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.Pooling;
 import io.kumki.ctl.setup.Revision;
-import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -144,7 +144,8 @@ class CitusInstallationTest {
                         Optional.empty(),
                         false,
                         false,
-                        new Defaults(Edition.NEWEST),
+                        Pooling.NONE,
+                        Defaults.STANDARD,
                         Optional.empty(),
                         new DataPlaces(Optional.empty(), Optional.empty()),
                         new EtcdAccount(Optional.empty(), Optional.empty()),

@@ -49,7 +49,7 @@ class ClusterDirectoryTest {
 
     @Test
     void haproxyListensOnLoopbackUnlessTheOperatorSaysOtherwise() throws Exception {
-        place.succeed("init shop " + Workplace.MACHINES + " --no-backups");
+        place.succeed("init shop " + Workplace.MACHINES + " --no-backups --pooler session");
         Path file = place.directory().resolve("clients/haproxy.cfg");
         assertThat(file)
                 .content()
@@ -111,10 +111,6 @@ class ClusterDirectoryTest {
         assertThat(place.directory().resolve("clients/haproxy.cfg"))
                 .content()
                 .contains("/replica?lag=16MB", "10.0.0.2:");
-        String description = Files.readString(place.directory().resolve("cluster.yml"));
-        assertThat(DescriptionFile.forMachine(DescriptionFile.parse(description, "cluster.yml")))
-                .as("a machine with 0.6.0 would refuse the bundle")
-                .doesNotContain("max_read_lag");
     }
 
     @Test

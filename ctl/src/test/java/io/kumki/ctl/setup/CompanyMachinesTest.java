@@ -85,7 +85,7 @@ class CompanyMachinesTest {
     @Test
     void ipv6AddressesGetBracketsWhereAPortFollows() {
         place.succeed(
-                "init shop a=fd00::1 b=[FD00::2] --witness w=fd00:0:0:3:0:0:0:1 --no-backups --haproxy-address fd00::99");
+                "init shop a=fd00::1 b=[FD00::2] --witness w=fd00:0:0:3:0:0:0:1 --no-backups --pooler session --haproxy-address fd00::99");
         place.succeed("machine add c=fd00::3 --replaces b");
         place.install("a");
 

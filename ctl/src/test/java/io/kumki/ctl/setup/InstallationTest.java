@@ -55,9 +55,7 @@ class InstallationTest {
     @Test
     void aLaterRunUpdatesCertificatesAndAddressesButKeepsEdits() throws Exception {
         place.init();
-        place.describeAsBefore("");
-        place.succeed("certificates renew");
-        place.install("pg-1");
+        assertThat(place.install(place.file("pg-1"), "--recover").exitCode()).isZero();
         Workplace.edit(
                 place.installed("etc/kumki/kumki.yml"),
                 "auth_password: .*",

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,18 +51,6 @@ class NewClusterTest {
         assertThat(place.installed("etc/kumki/kumki.yml")).content().doesNotContain("hostssl");
     }
 
-    @ParameterizedTest
-    @CsvSource({"pg-1,''", "pg-4,''", "pg-2,--new-etcd", "pg-2,--recover"})
-    void aMachineOfAnOlderClusterHasItsOwnRules(String machine, String options) throws IOException {
-        place.describeAsBefore("");
-        place.succeed("machine add pg-4=10.0.0.4");
-
-        assertThat(place.install(place.file(machine), options).exitCode()).isZero();
-
-        assertThat(place.setting("postgresql.pg_hba").toString()).contains(CLIENTS_RULE);
-        assertThat(place.setting("bootstrap.dcs.postgresql.pg_hba")).isEqualTo("absent");
-    }
-
     @Test
     void anAddedMachineIsTunedAndVerifiesBackups() {
         place.succeed("machine add pg-4=10.0.0.4");
@@ -84,17 +71,11 @@ class NewClusterTest {
     }
 
     @Test
-    void aMachineOfAnOlderClusterMatchesTheOthers() throws IOException {
-        place.describeAsBefore("");
-        place.succeed("certificates renew");
-
+    void aHungDiskStopsCommitsForHalfAMinute() {
         place.install("pg-1");
 
-        assertThat(place.setting("postgresql.default_parameters")).isEqualTo("absent");
-        assertThat(place.setting("bootstrap.dcs.postgresql.parameters"))
-                .isEqualTo(Map.of("max_connections", 200));
-        assertThat(place.setting("backup")).isEqualTo(Map.of("enabled", true));
-        assertThat(place.installed("etc/systemd/system/kumki-logs.path")).doesNotExist();
+        assertThat(place.setting("bootstrap.dcs.default_stall_timeout")).isEqualTo(30);
+        assertThat(place.setting("bootstrap.dcs.primary_stall_timeout")).isEqualTo("absent");
     }
 
     @Test
@@ -130,7 +111,7 @@ class NewClusterTest {
     private void adopt(String value) throws IOException {
         Workplace.edit(
                 place.directory().resolve("cluster.yml"),
-                "(?m)^edition:",
-                "adopt: '" + value + "'\nedition:");
+                "(?m)^pooler:",
+                "adopt: '" + value + "'\npooler:");
     }
 }

@@ -58,12 +58,15 @@ record Workplace(Path home, Optional<Clock> clock) {
         succeed(
                 "init shop "
                         + MACHINES
-                        + " --backups /mnt/backups --clients 10.0.1.0/24 --client-name db.example.com");
+                        + " --backups /mnt/backups --clients 10.0.1.0/24 --client-name db.example.com --pooler session");
     }
 
-    /** Gives {@code cluster.yml} the line of a release that didn't record its defaults. */
+    /** Gives {@code cluster.yml} the form of Kumki 0.7.0 or earlier, with these lines. */
     void describeAsBefore(String edition) throws IOException {
-        edit(directory().resolve("cluster.yml"), "# The cluster's defaults.*(\n.+)+", edition);
+        Path file = directory().resolve("cluster.yml");
+        edit(file, "(?m)^pooler:.*", "");
+        edit(file, "(?m)^(overrides:(\n .*)+|(?=external_etcd))", "");
+        edit(file, "(?m)^format:.*", edition);
     }
 
     Result install(Path bundle, String options) {

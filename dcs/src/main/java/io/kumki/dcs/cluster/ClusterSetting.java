@@ -121,9 +121,7 @@ public enum ClusterSetting {
     REST_MEMBERS_ONLY(
             new Flag(),
             "a REST API without other protection [takes changes only from members](../tasks/security.md#containers)"),
-    EDITION(
-            new SettingType.EditionName(),
-            "the [edition of defaults](editions.md) that the cluster was created with. Only `doctor` reads it"),
+    EDITION(new Unsupported(), "a record of Kumki 0.7.0, which the leader removes from etcd"),
     PRIMARY_RACE_BACKOFF(new Unsupported(), "no election waits for it; causes a warning");
 
     /**

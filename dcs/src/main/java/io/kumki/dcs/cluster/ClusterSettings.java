@@ -52,8 +52,7 @@ public record ClusterSettings(
         CrossSite synchronousCrossSite,
         SortedMap<String, Site> etcdSites,
         boolean dynamicPgHba,
-        boolean restMembersOnly,
-        Optional<Edition> edition) {
+        boolean restMembersOnly) {
 
     /**
      * {@code crash_loop_limit} crashes within {@code crash_loop_window}.
@@ -182,7 +181,6 @@ public record ClusterSettings(
                 (CrossSite) ClusterSetting.SYNCHRONOUS_CROSS_SITE.read(values),
                 SettingType.SiteNames.read(values.get(ClusterSetting.ETCD_SITES.key())),
                 ClusterSetting.DYNAMIC_PG_HBA.flag(values),
-                ClusterSetting.REST_MEMBERS_ONLY.flag(values),
-                Edition.parse(values.get(ClusterSetting.EDITION.key())));
+                ClusterSetting.REST_MEMBERS_ONLY.flag(values));
     }
 }

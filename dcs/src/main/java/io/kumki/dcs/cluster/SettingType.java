@@ -214,17 +214,6 @@ public sealed interface SettingType {
         }
     }
 
-    /** The name of an {@link Edition}. */
-    record EditionName() implements SettingType {
-        @Override
-        public Optional<Deviation> deviation(Object value) {
-            return Deviation.when(
-                    Edition.parse(value).isEmpty(),
-                    "one of " + String.join(", ", Edition.names()),
-                    IGNORED);
-        }
-    }
-
     /** A mapping to names of sites. */
     record SiteNames() implements SettingType {
         /** The entries whose value is a valid name. */

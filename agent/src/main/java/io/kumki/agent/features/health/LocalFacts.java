@@ -214,8 +214,6 @@ public final class LocalFacts {
         findings.addAll(certificates());
         findings.addAll(
                 pending.findings(config.site(), now.site(), postgres.get().rotatingRoles()));
-        findings.addAll(
-                EditionNotes.of(config, postgres.get(), now.settings(), pending.configFile()));
         findings.addAll(versions.ofPrograms());
         view.backup().flatMap(Archiving::vanished).ifPresent(findings::add);
         if (now.leadership().held(view.nowNanos())) {

@@ -2,7 +2,6 @@ package io.kumki.agent.features.image;
 
 import io.kumki.agent.config.ImageSetup;
 import io.kumki.common.sql.Sql;
-import io.kumki.dcs.cluster.ChangedDefault;
 import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.IpNetwork;
 import java.util.ArrayList;
@@ -33,13 +32,11 @@ final class ImageAccessRules {
 
     private final Draft draft;
     private final Parameters parameters;
-    private final ImageEdition edition;
     private boolean managed;
     private boolean restricted;
     private Optional<ImageSetup.HbaFrame> frame = Optional.empty();
 
-    ImageAccessRules(Draft draft, Parameters parameters, ImageEdition edition) {
-        this.edition = edition;
+    ImageAccessRules(Draft draft, Parameters parameters) {
         this.draft = draft;
         this.parameters = parameters;
     }
@@ -61,12 +58,19 @@ final class ImageAccessRules {
     void apply(Modes modes) {
         // a Citus worker can't recognise the members of all other groups
         if (!restAccessIsSet() && draft.at("citus") == null) {
-            edition.apply(ChangedDefault.REST_FOR_MEMBERS, ClusterSetting.REST_MEMBERS_ONLY);
+            turnOnInNewCluster(ClusterSetting.REST_MEMBERS_ONLY);
         }
         if (modes.standalone()) {
             protectRestApi(modes);
         }
         writeRules(modes);
+    }
+
+    /** A member without the section {@code bootstrap} must never create a cluster. */
+    private void turnOnInNewCluster(ClusterSetting setting) {
+        if (draft.at("bootstrap") != null) {
+            draft.setDefault("bootstrap.dcs." + setting.key(), true);
+        }
     }
 
     /** A client that may change the configuration can run commands in the container. */
@@ -140,7 +144,7 @@ final class ImageAccessRules {
         }
         draft.set(HBA, rules, origin.isEmpty() ? Draft.IMAGE : origin);
         mapLocalUser();
-        edition.apply(ChangedDefault.DYNAMIC_ACCESS_RULES, ClusterSetting.DYNAMIC_PG_HBA);
+        turnOnInNewCluster(ClusterSetting.DYNAMIC_PG_HBA);
         if (!certificates && networks.contains("all")) {
             List<String> before = new ArrayList<>(List.of(SOCKET));
             before.addAll(loopback(ownRoles(), method));

@@ -119,8 +119,7 @@ public final class ImageConventions implements LocalConfigLoader.Conventions {
         Modes modes = new Modes(draft);
         Parameters parameters = new Parameters(draft, container);
         Tls tls = new Tls(draft, container, parameters);
-        ImageAccessRules access =
-                new ImageAccessRules(draft, parameters, ImageEdition.choose(draft));
+        ImageAccessRules access = new ImageAccessRules(draft, parameters);
         FirstStart firstStart = new FirstStart(draft, container);
         ImageSetup.Upgrade upgrade = ImageSetup.Upgrade.NONE;
         try {

@@ -15,9 +15,6 @@ enum Variable {
     PGDATA(Family.IDENTITY, "the data directory. It must be in a volume", "DATADIR"),
     POSTGRES_UID(Family.IDENTITY, "must be the container's user: start it with `--user UID:GID`"),
     POSTGRES_GID(Family.IDENTITY, "must be the container's group"),
-    KUMKI_EDITION(
-            Family.FIRST_START,
-            "the [edition of defaults](editions.md) of a new cluster, such as `0.5`; default `0.6`"),
     POSTGRES_DB(
             Family.FIRST_START,
             "databases, separated by commas; default: the superuser's name",
@@ -192,6 +189,7 @@ enum Variable {
             "SLAVEPORT",
             "SLAVEUSER",
             "SLAVEPASSWORD"),
+    KUMKI_EDITION(Family.REFUSED, "Kumki has one set of defaults, so remove the variable"),
     PROMOTE_MASTER(Family.REFUSED, "use `kumkictl switchover` or `kumkictl failover`"),
     DESTROY_DATABASE_ON_RESTART(
             Family.REFUSED,

@@ -57,6 +57,7 @@ class MisleadingValuesTest {
 
     @Test
     void aRaceBackoffGetsAWarningUnlessItIsOff() {
+        assertThat(SettingsCheck.findings(Map.of("edition", "0.6"))).isEmpty();
         assertThat(SettingsCheck.findings(Map.of("primary_race_backoff", 0))).isEmpty();
         assertThat(SettingsCheck.findings(Map.of("primary_race_backoff", 5)))
                 .singleElement()

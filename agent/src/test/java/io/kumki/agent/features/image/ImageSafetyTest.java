@@ -245,9 +245,6 @@ class ImageSafetyTest {
     @ParameterizedTest
     @CsvSource({
         "'', true",
-        "KUMKI_EDITION=, true",
-        "KUMKI_EDITION=0.6, true",
-        "KUMKI_EDITION=0.5, false",
         "KUMKI_RESTAPI_USERNAME=;KUMKI_RESTAPI_PASSWORD_FILE=, true",
         "KUMKI_RESTAPI_USERNAME=u;KUMKI_RESTAPI_PASSWORD=p, false",
         "KUMKI_RESTAPI_ALLOWLIST_INCLUDE_MEMBERS=false, false"
@@ -262,20 +259,18 @@ class ImageSafetyTest {
                 .isFalse();
     }
 
-    @ParameterizedTest
-    @CsvSource({"'', 0.6, true", "KUMKI_EDITION=0.5, 0.5, false"})
-    void aNewClusterRecordsItsEdition(String variable, String edition, boolean dynamicRules)
-            throws Exception {
-        Map<String, Object> first = container.node(MEMBER + variable).bootstrap().dcs();
+    @Test
+    void aNewClusterTakesAccessRulesFromItsConfiguration() throws Exception {
+        Map<String, Object> first = container.node(MEMBER).bootstrap().dcs();
 
-        assertThat(first).containsEntry("edition", edition);
-        assertThat(ClusterSettings.of(first).dynamicPgHba()).isEqualTo(dynamicRules);
+        assertThat(first).doesNotContainKey("edition");
+        assertThat(ClusterSettings.of(first).dynamicPgHba()).isTrue();
     }
 
     @Test
-    void anUnknownEditionCreatesNoCluster() {
-        assertThatThrownBy(() -> container.node(MEMBER + "KUMKI_EDITION=0.9"))
-                .hasMessageContainingAll("KUMKI_EDITION", "0.9", "one of 0.4, 0.5, 0.6");
+    void theVariableForEditionsCreatesNoCluster() {
+        assertThatThrownBy(() -> container.node(MEMBER + "KUMKI_EDITION=0.6"))
+                .hasMessageContainingAll("KUMKI_EDITION", "remove the variable");
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.kumki.ctl.command.machines;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Adoption;
-import io.kumki.ctl.setup.ClientFiles;
 import io.kumki.ctl.setup.Clients;
 import io.kumki.ctl.setup.ClusterDirectory;
 import io.kumki.ctl.setup.Credentials;
@@ -13,10 +12,10 @@ import io.kumki.ctl.setup.Disk;
 import io.kumki.ctl.setup.EtcdAccount;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.Pooling;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Syntax;
-import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -54,13 +53,6 @@ public final class InitCommand extends SetupCommand {
             description =
                     "the machines, such as pg-1=10.0.0.1, pg-1=fd00::1 or pg-1=db1.example.com. Three of them run etcd. With zones or data centres, write pg-1=10.0.0.1@SITE. For Citus, give each its group, such as pg-1=10.0.0.1,group=0 for the coordinator")
     private List<String> machines = new ArrayList<>();
-
-    @Option(
-            names = "--edition",
-            paramLabel = "EDITION",
-            description =
-                    "the release whose defaults the cluster gets, such as 0.5; see docs/reference/editions.md (default: 0.6)")
-    private @Nullable String edition;
 
     @Option(
             names = "--witness",
@@ -171,6 +163,13 @@ public final class InitCommand extends SetupCommand {
     private boolean fastFailover;
 
     @Option(
+            names = "--pooler",
+            paramLabel = "MODE",
+            description =
+                    "run PgBouncer on each member, in the mode session or transaction; see docs/tasks/pooler.md (default: none)")
+    private String pooler = Pooling.NONE.toString();
+
+    @Option(
             names = "--etcd",
             paramLabel = "URL",
             split = ",",
@@ -228,7 +227,6 @@ public final class InitCommand extends SetupCommand {
         if (fastFailover) {
             requireSuitsFastFailover(layout);
         }
-        Edition chosen = edition == null ? Edition.UNNAMED : Defaults.edition("--edition", edition);
         Clients applications =
                 new Clients(
                         clients,
@@ -246,7 +244,8 @@ public final class InitCommand extends SetupCommand {
                                 Optional.ofNullable(backups),
                                 restCertificates,
                                 fastFailover,
-                                Defaults.ofNewCluster(chosen, applications),
+                                Pooling.parse("--pooler", pooler),
+                                Defaults.ofNewCluster(applications),
                                 Optional.ofNullable(adopt)
                                         .map(text -> Adoption.parse("--adopt", text)),
                                 new DataPlaces(
@@ -310,15 +309,8 @@ public final class InitCommand extends SetupCommand {
                                         .distinct()
                                         .collect(Collectors.joining(", ")),
                                 directory.path().resolve("clients")));
-        if (!ClientFiles.endLongWork(cluster.options().defaults())) {
-            print(
-                    "Without HAProxy, a client can wait 15 minutes for a dead machine. The strings that end in _WITH_TIMEOUT wait 10 s, but end long work.");
-        }
-        if (edition == null) {
-            print(
-                    "The cluster has the defaults of edition %s. In a script, ask for the newest one with --edition %s. See docs/reference/editions.md."
-                            .formatted(Edition.UNNAMED, Edition.NEWEST));
-        }
+        print(
+                "Without HAProxy, a client can wait 15 minutes for a dead machine. The strings that end in _WITH_TIMEOUT wait 10 s, but end long work.");
         print(
                 "Keep a copy of %s in a safe place, away from these machines. It has the CAs' keys%s."
                         .formatted(

@@ -92,7 +92,8 @@ public final class InstallCommand extends SetupCommand {
     @Option(
             names = "--pooler",
             negatable = true,
-            description = "default: on with PgBouncer 1.22 or newer, except on a Citus worker")
+            description =
+                    "whether this machine runs PgBouncer (default: as init --pooler chose, except on a Citus worker)")
     private @Nullable Boolean pooler;
 
     @Option(

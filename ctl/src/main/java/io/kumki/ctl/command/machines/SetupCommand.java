@@ -145,15 +145,10 @@ abstract class SetupCommand extends CtlCommand {
         /** Returns one of the new bundles. */
         Bundle write(Writing writing) throws IOException {
             ClusterDirectory directory = ClusterDirectory.find(start);
-            boolean guessed = directory.lacksSignsOfEdition();
+            List<String> conversion = directory.conversion();
             List<Bundle> bundles = writing.write(directory, session().clock().instant());
+            conversion.forEach(this::print);
             printBundles(directory, bundles);
-            if (guessed) {
-                console()
-                        .printError(
-                                "Warning: the files in clients were missing, so the edition %s is a guess. Compare the new files with those in use. See docs/reference/editions.md."
-                                        .formatted(bundles.getFirst().cluster().edition()));
-            }
             return bundles.getFirst();
         }
     }

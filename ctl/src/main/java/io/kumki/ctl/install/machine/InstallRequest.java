@@ -2,6 +2,7 @@ package io.kumki.ctl.install.machine;
 
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Adoption;
+import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.DataPlaces;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Machine;
@@ -11,7 +12,7 @@ import java.util.Optional;
 /**
  * The operator's choices for a machine's first installation.
  *
- * @param pooler empty to decide by PgBouncer's version
+ * @param pooler empty to follow the cluster's description
  * @param time up to which the cluster is recovered; empty for the end of the archive
  * @param restorePoint to which all Citus groups are recovered
  * @param timeline that the recovery follows; empty for the cluster's own
@@ -69,6 +70,13 @@ public record InstallRequest(
                     "%s is a Citus worker, and only the coordinator's machines run a pooler. Leave out --pooler"
                             .formatted(machine.name()));
         }
+    }
+
+    /** Whether the operator has asked for a pooler on this machine, here or with {@code init}. */
+    boolean demandsPooler(Bundle bundle) {
+        return pooler.orElse(
+                bundle.cluster().options().pooling().mode().isPresent()
+                        && !bundle.machine().isWorker());
     }
 
     public InstallRequest withDataDir(Optional<String> directory) {

@@ -14,7 +14,6 @@ import io.kumki.ctl.setup.MachineBundle;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.Template;
 import io.kumki.ctl.setup.WitnessBundle;
-import io.kumki.dcs.cluster.ChangedDefault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,13 +123,6 @@ public record InstalledFiles(Path root) {
                     "this bundle has revision %d, but revision %d is installed. Use the newest bundle. If your directory is an old copy, raise revision in its cluster.yml"
                             .formatted(offered.number(), before.revision().number()));
         }
-        // later bundles would change the access rules in a place that the members don't read
-        if (before.has(ChangedDefault.SHARED_ACCESS_RULES)
-                != bundle.cluster().has(ChangedDefault.SHARED_ACCESS_RULES)) {
-            throw new CtlException(
-                    "this bundle has the edition %s, but the cluster was installed with %s, which keeps the access rules elsewhere. Set edition in cluster.yml back to '%2$s', and run kumkictl certificates renew"
-                            .formatted(bundle.cluster().edition(), before.edition()));
-        }
         return before;
     }
 
@@ -232,9 +224,7 @@ public record InstalledFiles(Path root) {
                         + files.walDir().map(wal -> " " + wal).orElse("")
                         + "\n",
                 Disk.Access.PUBLIC);
-        if (bundle.cluster().has(ChangedDefault.LOG_FILES)) {
-            ServerLog.writeUnits(this);
-        }
+        ServerLog.writeUnits(this);
         if (files.mayCreateApplication()) {
             writeKeepingOld(MachineFiles.APPLICATION, files.application(), Disk.Access.POSTGRES);
         }
@@ -312,8 +302,7 @@ public record InstalledFiles(Path root) {
         write(
                 DESCRIPTION,
                 "# A record of the installed bundle. Don't edit this copy.\n"
-                        + DescriptionFile.forMachine(bundle.cluster())
-                                .replaceAll("(?m)^(#.*)?\n", ""),
+                        + DescriptionFile.text(bundle.cluster()).replaceAll("(?m)^(#.*)?\n", ""),
                 Disk.Access.PUBLIC);
     }
 

@@ -6,6 +6,7 @@ import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.system.LocalProgram;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Family;
+import io.kumki.ctl.setup.Pooling;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,13 +39,6 @@ public record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
                                                 "PostgreSQL's programs are missing. Name them with --bin-dir, or run: "
                                                         + family.installCommand(
                                                                 family.serverPackages(needed))));
-        boolean pooler =
-                request.pooler()
-                        .orElseGet(() ->
-                                !bundle.machine().isWorker()
-                                        && LocalProgram.find("pgbouncer").isPresent()
-                                        && suitsDrivers(
-                                                LocalProgram.require("pgbouncer", "--version")));
         if (needed.isPresent() && needed.get() != majorOf(binDir)) {
             throw new CtlException(
                     "the cluster's data needs PostgreSQL "
@@ -58,7 +52,17 @@ public record LocalSoftware(Path binDir, Path dataDir, boolean pooler) {
                 request.dataDir()
                         .map(Path::of)
                         .orElseGet(() -> family.dataDir(majorOf(binDir), bundle.cluster().name())),
-                pooler);
+                runsPooler(bundle, request));
+    }
+
+    private static boolean runsPooler(Bundle bundle, InstallRequest request) {
+        if (request.pooler().isPresent()
+                || bundle.cluster().options().pooling() != Pooling.WHERE_POSSIBLE) {
+            return request.demandsPooler(bundle);
+        }
+        return !bundle.machine().isWorker()
+                && LocalProgram.find("pgbouncer").isPresent()
+                && suitsDrivers(LocalProgram.require("pgbouncer", "--version"));
     }
 
     /** Empty if the files are written for a machine whose programs aren't here. */

@@ -73,7 +73,7 @@ public final class MachineChecks {
                         && LocalProgram.find("pgbackrest").isEmpty());
         missing.put(
                 "pgbouncer",
-                request.pooler().orElse(false) && LocalProgram.find("pgbouncer").isEmpty());
+                request.demandsPooler(bundle) && LocalProgram.find("pgbouncer").isEmpty());
         refuse(missing);
         if (bundle.machine().etcd()) {
             requireEtcdPrograms();

@@ -12,7 +12,6 @@ import io.kumki.ctl.setup.MemberNetworks;
 import io.kumki.ctl.setup.Passwords;
 import io.kumki.ctl.setup.StorageOptions;
 import io.kumki.ctl.setup.Template;
-import io.kumki.dcs.cluster.ChangedDefault;
 import io.kumki.dcs.cluster.ClusterSetting;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -75,17 +74,15 @@ public record MachineFiles(
                 bundle,
                 software,
                 request,
-                bundle.cluster().has(ChangedDefault.TUNING)
-                        ? MachineSize.of(
-                                        target.at(
-                                                bundle.cluster()
-                                                        .options()
-                                                        .volumes()
-                                                        .wal()
-                                                        .map(Path::of)
-                                                        .orElse(software.dataDir())))
-                                .parameters(software)
-                        : Map.of(),
+                MachineSize.of(
+                                target.at(
+                                        bundle.cluster()
+                                                .options()
+                                                .volumes()
+                                                .wal()
+                                                .map(Path::of)
+                                                .orElse(software.dataDir())))
+                        .parameters(software),
                 Optional.empty());
     }
 
@@ -96,10 +93,6 @@ public record MachineFiles(
     public MachineFiles withoutPreviousPasswords() {
         return new MachineFiles(
                 bundle.withoutPreviousPasswords(), software, request, tuning, inherited);
-    }
-
-    private boolean has(ChangedDefault change) {
-        return bundle.cluster().has(change);
     }
 
     /** Whether this machine may run {@code initdb}. */
@@ -149,6 +142,13 @@ public record MachineFiles(
                 .with("server", machineDefaults() + localRules())
                 .with("verification", verification())
                 .with("pooler", software.pooler())
+                .with(
+                        "pool_mode",
+                        cluster.options()
+                                .pooling()
+                                .mode()
+                                .map("\n  pool_mode: "::concat)
+                                .orElse(""))
                 .with("backups", cluster.options().backups().isPresent())
                 .with("bootstrap", bootstrap())
                 .text();
@@ -203,9 +203,6 @@ public record MachineFiles(
     }
 
     private String machineDefaults() {
-        if (!has(ChangedDefault.TUNING)) {
-            return "";
-        }
         return "  # Sized for this machine. A value from \"kumkictl edit-config -p\" overrides these.\n  default_parameters:\n"
                 + OperatorYaml.block(tuning).indent(4)
                 + "    log_directory: "
@@ -222,12 +219,11 @@ public record MachineFiles(
 
     /** A backup's dynamic configuration may not admit the addresses of the new machines. */
     private boolean sharesRules() {
-        return has(ChangedDefault.SHARED_ACCESS_RULES) && !request.recover();
+        return !request.recover();
     }
 
     private String verification() {
-        return !has(ChangedDefault.VERIFIED_BACKUPS)
-                        || bundle.cluster().options().backups().isEmpty()
+        return bundle.cluster().options().backups().isEmpty()
                 ? ""
                 : "\n  # A test restore. It needs room for a second copy of the data.\n  verify:\n    interval_hours: "
                         + VERIFICATION_HOURS;
@@ -252,14 +248,11 @@ public record MachineFiles(
                 new TreeMap<>(Map.of("use_pg_rewind", true, "parameters", parameters));
         Map<String, Object> shared = new TreeMap<>(Map.of("postgresql", server));
         shared.putAll(SiteSettings.of(bundle.cluster().layout(), bundle.machine().group()));
-        shared.put(ClusterSetting.EDITION.key(), bundle.cluster().edition().toString());
-        if (has(ChangedDefault.STALL_LIMIT) && !bundle.cluster().options().fastFailover()) {
+        if (!bundle.cluster().options().fastFailover()) {
             shared.put(ClusterSetting.DEFAULT_STALL_TIMEOUT.key(), STALL_SECONDS);
         }
         List<String> rules = new ArrayList<>();
-        if (has(ChangedDefault.LOG_FILES)) {
-            parameters.putAll(ServerLog.PARAMETERS);
-        }
+        parameters.putAll(ServerLog.PARAMETERS);
         inherited.ifPresent(old -> {
             parameters.putAll(old.parameters());
             rules.addAll(old.accessRules());

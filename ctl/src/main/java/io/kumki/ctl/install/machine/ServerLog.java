@@ -42,6 +42,9 @@ public final class ServerLog {
 
     /** Only Debian's packages let {@code postgres} create the directory itself. */
     public static void start() {
+        if (Files.notExists(UNITS.resolve(WATCH))) {
+            return; // an installation that logs to the journal
+        }
         LocalProgram.require(
                 "install",
                 "-d",

@@ -37,6 +37,11 @@ final class IgnoredChanges {
                             "fast_failover",
                             d -> d.options().fastFailover(),
                             "Set fast_failover with kumkictl edit-config"),
+                    new Choice(
+                            "pooler",
+                            d -> d.options().pooling(),
+                            "Set pgbouncer.enabled and pgbouncer.pool_mode in "
+                                    + MachineFiles.NODE),
                     new Choice("data_dir", d -> d.options().volumes().data().orElse("none"), AGAIN),
                     new Choice("wal_dir", d -> d.options().volumes().wal().orElse("none"), AGAIN),
                     new Choice("company_ca", d -> d.options().companyCa(), "Set it back"),

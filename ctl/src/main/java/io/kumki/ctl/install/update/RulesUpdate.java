@@ -9,7 +9,6 @@ import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.Disk;
-import io.kumki.dcs.cluster.ChangedDefault;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,13 +25,8 @@ record RulesUpdate(InstalledFiles files, Bundle bundle, Console console) {
 
     /** Whether the bundle changes rules that the cluster keeps in etcd. */
     static boolean changes(Description before, Bundle bundle) {
-        return sharesRules(bundle)
-                && !ClusterAccessRules.of(before, bundle.machine().group())
-                        .equals(ClusterAccessRules.of(bundle));
-    }
-
-    private static boolean sharesRules(Bundle bundle) {
-        return bundle.cluster().has(ChangedDefault.SHARED_ACCESS_RULES);
+        return !ClusterAccessRules.of(before, bundle.machine().group())
+                .equals(ClusterAccessRules.of(bundle));
     }
 
     static String byHand(Description cluster, OptionalInt group) {
@@ -77,7 +71,11 @@ record RulesUpdate(InstalledFiles files, Bundle bundle, Console console) {
     }
 
     boolean isPending() {
-        return !files.text(PENDING).isEmpty() || hasRulesForRecovery();
+        return !files.text(PENDING).isEmpty() || hasLocalRules();
+    }
+
+    private boolean hasLocalRules() {
+        return NodeFile.of(files).get(SharedRules.KEY) != null;
     }
 
     /**
@@ -86,8 +84,7 @@ record RulesUpdate(InstalledFiles files, Bundle bundle, Console console) {
      */
     private boolean hasRulesForRecovery() {
         NodeFile node = NodeFile.of(files);
-        return sharesRules(bundle)
-                && node.get("bootstrap.from_backup") != null
+        return node.get("bootstrap.from_backup") != null
                 && ClusterAccessRules.of(bundle).equals(node.get(SharedRules.KEY));
     }
 
@@ -95,22 +92,37 @@ record RulesUpdate(InstalledFiles files, Bundle bundle, Console console) {
     boolean apply(ClusterAccess cluster) throws IOException {
         List<String> wanted = ClusterAccessRules.of(bundle);
         List<String> old = files.text(PENDING).lines().toList();
+        // a cluster of Kumki 0.4 has its rules only in the machines' files
+        if (hasLocalRules() && !hasRulesForRecovery()) {
+            update(cluster, present -> Optional.of(present.isEmpty() ? wanted : present));
+        }
         if (!old.isEmpty()) {
             update(cluster, present -> ClusterAccessRules.updated(present, old, wanted));
             Files.delete(files.at(PENDING));
         }
-        if (!hasRulesForRecovery()) {
-            return false;
-        }
-        if (!cluster.read().hasRunningPrimary()) {
-            throw new CtlException("the recovery hasn't ended");
-        }
-        if (!update(cluster, present -> ClusterAccessRules.recovered(present, wanted))) {
+        if (!(hasRulesForRecovery() ? sharesRecovered(cluster) : repeatsSharedRules(cluster))) {
             return false;
         }
         NodeFile.of(files).without(SharedRules.KEY).write(files);
         console.print("This machine now uses the access rules of the dynamic configuration.");
         return true;
+    }
+
+    private boolean sharesRecovered(ClusterAccess cluster) {
+        if (!cluster.read().hasRunningPrimary()) {
+            throw new CtlException("the recovery hasn't ended");
+        }
+        List<String> wanted = ClusterAccessRules.of(bundle);
+        return update(cluster, present -> ClusterAccessRules.recovered(present, wanted));
+    }
+
+    /** Whether the machine's rules are unedited, and hide no others in etcd. */
+    private boolean repeatsSharedRules(ClusterAccess cluster) {
+        List<String> generated = ClusterAccessRules.of(bundle);
+        SharedRules shared = new SharedRules(cluster);
+        return generated.equals(NodeFile.of(files).get(SharedRules.KEY))
+                && generated.equals(shared.read())
+                && shared.ofRoles().isEmpty();
     }
 
     /** Returns false if the operator has rewritten the list. */

@@ -18,6 +18,10 @@ public record SharedRules(ClusterAccess cluster) {
     /** The rules before and after a change. */
     public record Change(List<String> before, List<String> after) {}
 
+    List<String> read() {
+        return rules(new DynamicConfigEdit(cluster).read().values());
+    }
+
     /** The lists that take the place of these rules in one role. Only the operator changes them. */
     List<String> ofRoles() {
         return Section.of(new DynamicConfigEdit(cluster).read().values())

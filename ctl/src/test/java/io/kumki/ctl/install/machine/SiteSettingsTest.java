@@ -13,9 +13,9 @@ import io.kumki.ctl.setup.Description;
 import io.kumki.ctl.setup.EtcdAccount;
 import io.kumki.ctl.setup.Layout;
 import io.kumki.ctl.setup.Machine;
+import io.kumki.ctl.setup.Pooling;
 import io.kumki.ctl.setup.Revision;
 import io.kumki.ctl.setup.StorageOptions;
-import io.kumki.dcs.cluster.Edition;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -127,7 +127,8 @@ class SiteSettingsTest {
                                 Optional.empty(),
                                 false,
                                 false,
-                                new Defaults(Edition.NEWEST),
+                                Pooling.NONE,
+                                Defaults.STANDARD,
                                 Optional.empty(),
                                 new DataPlaces(Optional.empty(), Optional.empty()),
                                 new EtcdAccount(Optional.empty(), Optional.empty()),

@@ -3,7 +3,6 @@ package io.kumki.ctl.setup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.ctl.CommandLineUnderTest.Result;
-import io.kumki.dcs.cluster.Edition;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,11 +13,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A directory records its defaults once, and keeps them whatever happens to its other files. */
-class EditionsTest {
+/** What Kumki 0.7.0 and earlier wrote gets today's format, and its clients keep what they use. */
+class FormatUpgradeTest {
 
     private static final String INIT =
-            "init shop " + Workplace.MACHINES + " --backups /mnt/backups";
+            "init shop " + Workplace.MACHINES + " --backups /mnt/backups --pooler session";
     private static final String RENEW = "certificates renew";
 
     private final Workplace place;
@@ -26,7 +25,7 @@ class EditionsTest {
     private final Path haproxy;
     private final Path connections;
 
-    EditionsTest(@TempDir Path home) {
+    FormatUpgradeTest(@TempDir Path home) {
         place = new Workplace(home);
         description = place.directory().resolve("cluster.yml");
         haproxy = place.directory().resolve("clients/haproxy.cfg");
@@ -34,34 +33,12 @@ class EditionsTest {
     }
 
     @Test
-    void aScriptThatNamesNoneGetsThatOfSixAndAHint() {
-        assertThat(place.run(INIT).out()).contains("--edition " + Edition.NEWEST, "_WITH_TIMEOUT");
+    void theOptionForEditionsIsRefused() throws IOException {
+        Result result = place.run(INIT + " --edition 0.6");
 
-        place.install("pg-1");
-
-        assertThat(place.setting("bootstrap.dcs.edition")).isEqualTo("0.6");
-        assertThat(place.setting("bootstrap.dcs.default_stall_timeout")).isEqualTo(30);
-        assertThat(place.setting("bootstrap.dcs.primary_stall_timeout")).isEqualTo("absent");
-    }
-
-    @Test
-    void aScriptCanAskForThatOfFive() throws IOException {
-        assertThat(place.run(INIT + " --edition 0.5").out()).doesNotContain("--edition");
-
-        place.install("pg-1");
-
-        assertThat(binds()).containsExactly(":5000", ":5001", "127.0.0.1:5002");
-        assertThat(connections)
-                .content()
-                .containsPattern("(?m)^POOLER_JDBC_URL=.*socketTimeout=7")
-                .contains("end long work");
-        assertThat(place.setting("bootstrap.dcs.edition")).isEqualTo("0.5");
-        assertThat(place.setting("bootstrap.dcs.default_stall_timeout")).isEqualTo("absent");
-        assertThat(
-                        Edition.inBundle(
-                                Files.readString(
-                                        place.installed("etc/kumki/installed/cluster.yml"))))
-                .contains(Edition.V0_5);
+        assertThat(result.exitCode()).isNotZero();
+        assertThat(result.err()).contains("--edition");
+        assertThat(place.directory()).doesNotExist();
     }
 
     @Test
@@ -128,22 +105,36 @@ class EditionsTest {
 
     @ParameterizedTest
     @CsvSource({
-        "0.4, '', 0.4",
-        "0.5, 'edition: 2', 0.5",
-        "0.6, 'edition: 2', 0.6",
-        "0.6, 'edition: 0.6', 0.6"
+        "edition: 0.4, :5000, tcpKeepAlive=true",
+        "edition: 0.5, :5000, socketTimeout=7",
+        "'edition: 0.6', 127.0.0.1:5000, tcpKeepAlive=true",
+        "'edition: 0.5\noverrides: {direct_address: 10.0.1.7, DIRECT_JDBC_URL: socketTimeout=9}', 10.0.1.7:5000, socketTimeout=9"
     })
-    void theEditionOfAnEarlierDirectoryIsFound(String made, String line, String found)
+    void aRecordedEditionBecomesExplicitValues(String lines, String address, String limit)
             throws IOException {
-        place.succeed(INIT + " --edition " + made);
-        place.describeAsBefore(line);
+        place.succeed(INIT);
+        place.describeAsBefore(lines);
+
+        assertThat(place.run(RENEW).out()).contains("to format 3", "pooler: true");
+        assertThat(renewWithoutClientsFiles()).doesNotContain("format 3");
+
+        assertThat(description).content().contains("\nformat: 3").doesNotContain("edition");
+        assertThat(binds()).startsWith(address).endsWith("127.0.0.1:5002");
+        assertThat(connections)
+                .content()
+                .containsPattern("(?m)^DIRECT_JDBC_URL=.*" + limit)
+                .contains("HAPROXY_POOLER_URL=");
+    }
+
+    @Test
+    void theStringsOfFourGainKeepalives() throws IOException {
+        place.succeed(INIT);
+        place.describeAsBefore("");
+        Workplace.edit(connections, "(?m)^DIRECT_URL=.*", "DIRECT_URL='x?connect_timeout=3'");
 
         place.succeed(RENEW);
 
-        assertThat(description)
-                .content()
-                .contains("edition: '" + found + "'")
-                .doesNotContain("overrides");
+        assertThat(connections).content().containsPattern("(?m)^DIRECT_URL=.*keepalives_idle");
     }
 
     @Test
@@ -152,10 +143,52 @@ class EditionsTest {
         place.describeAsBefore("edition: 2");
         Workplace.edit(description, "the next keys", "the next four");
 
-        assertThat(renewWithoutClientsFiles()).contains("the edition 0.5 is a guess");
-        assertThat(renewWithoutClientsFiles()).isEmpty();
+        assertThat(renewWithoutClientsFiles()).contains("these values are a guess");
+        assertThat(renewWithoutClientsFiles()).doesNotContain("guess");
 
         assertThat(binds()).containsExactly(":5000", ":5001", "127.0.0.1:5002");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "edition: 2", "edition: 2 # 0.5", "edition: 2 # 0.6"})
+    void aMachineWithAnEarlierRecordTakesANewBundle(String line) throws IOException {
+        place.succeed(INIT);
+        place.install("pg-1");
+        Path record = place.installed("etc/kumki/installed/cluster.yml");
+        Workplace.edit(record, "pooler:.*", "");
+        Workplace.edit(record, "format:.*", line);
+        place.describeAsBefore("edition: '0.6'");
+        place.succeed(RENEW);
+
+        assertThat(place.install("pg-1")).doesNotContain("Warning");
+
+        assertThat(record).content().contains("format: 3").doesNotContain("edition");
+        assertThat(place.setting("pgbouncer.enabled")).isEqualTo(true);
+    }
+
+    @Test
+    void aRefusedChangeConvertsNothing() throws IOException {
+        place.succeed(INIT);
+        place.describeAsBefore("edition: '0.5'");
+
+        place.refuses("pg-9", () -> place.run("machine remove pg-9"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"edition: '0.4'", "edition: 0.6\noverrides: {storage_values: literal}"})
+    void aValueThatQuotesCannotEncloseSurvives(String lines) throws IOException {
+        place.succeed(INIT);
+        place.describeAsBefore(lines);
+        Files.writeString(
+                place.directory().resolve("secrets/storage.conf"),
+                "repo1-type=s3\nrepo1-s3-key-secret=#it's \"x\"\n");
+        Path change = Files.writeString(place.directory().resolve("change"), "repo1-s3-bucket=b");
+
+        for (String command : List.of(RENEW, "storage change " + change, RENEW)) {
+            place.succeed(command);
+            assertThat(place.bundle("pg-1").storage().values())
+                    .containsEntry("repo1-s3-key-secret", "#it's \"x\"");
+        }
     }
 
     @ParameterizedTest
@@ -184,46 +217,27 @@ class EditionsTest {
     @CsvSource(
             delimiter = '|',
             value = {
-                "edition: 9 | but must be one of 0.4, 0.5, 0.6",
-                "'' | the key edition is missing",
-                "'edition: 0.6\noverrides: {direct_adress: x}' | Did you mean direct_address?",
-                "'edition: 0.6\noverrides: {POOLER_URL: a b}' | overrides.POOLER_URL is"
+                "edition: 9 | but must be 0.4, 0.5 or 0.6",
+                "format: 4 | A later format needs a newer Kumki",
+                "'' | the key format is missing",
+                "'format: 3\nedition: 0.6' | the key 'edition' is unknown",
+                "'format: 3\noverrides: {direct_adress: x}' | Did you mean direct_address?",
+                "'format: 3\noverrides: {POOLER_URL: a b}' | overrides.POOLER_URL is"
             })
     void aWrongRecordIsRefused(String lines, String message) throws IOException {
         place.succeed(INIT);
-        Workplace.edit(description, "(?m)^edition:.*", lines);
+        Workplace.edit(description, "(?m)^format:.*", lines);
 
         place.refuses(message, () -> place.run(RENEW));
     }
 
-    @ParameterizedTest
-    @CsvSource({"0.4, back to '0.4'", "0.5, ''"})
-    void onlyFiveCanBeRaised(String edition, String refusal) throws IOException {
-        place.succeed(INIT + " --edition " + edition);
-        place.install("pg-1");
-        Workplace.edit(description, "(?m)^edition:.*", "edition: '0.6'");
-        place.succeed(RENEW);
-
-        if (refusal.isEmpty()) {
-            place.install("pg-1");
-            assertThat(connections).content().doesNotContain("Some of these strings");
-        } else {
-            place.refuses(refusal, () -> place.install(place.file("pg-1"), ""));
-        }
-    }
-
-    @Test
-    void anUnknownEditionCreatesNothing() throws IOException {
-        place.refuses("must be one of 0.4, 0.5, 0.6", () -> place.run(INIT + " --edition 0.6.0"));
-    }
-
-    /** Returns the warnings. */
+    /** Returns the output. */
     private String renewWithoutClientsFiles() throws IOException {
         Files.delete(haproxy);
         Files.delete(connections);
         Result result = place.run(RENEW);
         assertThat(result.exitCode()).as(result.err()).isZero();
-        return result.err();
+        return result.out();
     }
 
     private List<String> binds() throws IOException {
