@@ -68,9 +68,7 @@ final class Checks {
                 .toList();
     }
 
-    /**
-     * Patroni and older leaders write no roster, but they keep a dead member's slot for a while.
-     */
+    /** Patroni writes no roster, but it keeps a dead member's slot for a while. */
     static List<Finding> keptSlots(ClusterView view) {
         List<String> kept = view.status().retainSlots();
         List<String> present = view.members().keySet().stream().map(SlotNames::of).toList();

@@ -66,7 +66,7 @@ public final class FactsJson {
     }
 
     /**
-     * Reads an answer. Patroni and older agents take the path for a health check.
+     * Reads an answer. Patroni takes the path for a health check.
      *
      * @throws IllegalArgumentException if it has no facts; the message says why
      */

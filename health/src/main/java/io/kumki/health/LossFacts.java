@@ -28,7 +28,7 @@ public record LossFacts(
                 subscriptions);
     }
 
-    /** Patroni and older agents report none. */
+    /** Patroni reports none. */
     public static LossFacts parse(JsonNode body) {
         Map<String, String> slots = new TreeMap<>();
         body.path("logical_slots")

@@ -107,7 +107,7 @@ public record Proofs(
                                                 .note(
                                                         leader.name()
                                                                 + " reports no query to the Citus groups",
-                                                        "This needs a newer Kumki there.")
+                                                        "This needs Kumki there.")
                                                 .answers(Answer.unknown, Question.write))
                                 .filter(_ -> unasked))
                 .toList();
@@ -142,7 +142,7 @@ public record Proofs(
         return Check.members
                 .note(
                         member.name() + " reports no self-tests",
-                        "This needs a newer Kumki there, which must admit the caller.")
+                        "This needs Kumki there, which must admit the caller.")
                 .answers(Answer.unknown, questions);
     }
 

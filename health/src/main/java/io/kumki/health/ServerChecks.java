@@ -36,7 +36,7 @@ final class ServerChecks {
                                                             + member.name()
                                                             + " weren't checked: "
                                                             + failure,
-                                                    "Read that server's log. For Patroni or an older agent, doctor may need PGUSER and PGPASSWORD.")
+                                                    "Read that server's log. For Patroni, doctor may need PGUSER and PGPASSWORD.")
                                             .answersIf(
                                                     view.leadership().heldBy(member.name()),
                                                     Answer.unknown,

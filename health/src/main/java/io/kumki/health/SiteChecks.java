@@ -52,7 +52,7 @@ public record SiteChecks(SiteMap map, List<Report> reports) {
                     forAllGroups(
                             doubt(
                                     haveNoSite(members),
-                                    "Set site in each member's file, and restart its agent. Older agents and Patroni may report none.")));
+                                    "Set site in each member's file, and restart its agent. Patroni may report none.")));
             return findings; // their hosts may place the etcd servers
         }
         List<MemberName> vanished =

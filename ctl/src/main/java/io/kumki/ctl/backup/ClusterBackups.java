@@ -277,9 +277,7 @@ public record ClusterBackups(Session session, ClusterView view) {
             boolean object = answer.body().startsWith("{");
             // an agent without these routes takes a GET for a health check
             if (answer.status() == 501 || (object && answer.json().has("patroni"))) {
-                throw new CtlException(
-                        member.name()
-                                + " runs Patroni or an older Kumki, which lacks this command");
+                throw new CtlException(member.name() + " runs Patroni, which lacks this command");
             }
             if (answer.status() >= 300) {
                 throw new CtlException(

@@ -162,7 +162,7 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
         return FactsJson.read(answer.status(), answer.body());
     }
 
-    /** What can be seen of Patroni, an older agent, or one that refuses this client. */
+    /** What can be seen of Patroni, or of an agent that refuses this client. */
     private MemberFacts fromOutside(Report report, String why) {
         MemberFacts facts = MemberFacts.missing(why, server(report));
         facts = fencing(report).map(facts::with).orElse(facts);

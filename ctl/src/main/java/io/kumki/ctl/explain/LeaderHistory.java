@@ -15,7 +15,7 @@ import java.util.Optional;
 
 /**
  * Joins the recorded changes of leader with the timeline history, which also has the promotions by
- * Patroni and older agents.
+ * Patroni.
  */
 public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, Clock clock) {
 

@@ -22,7 +22,7 @@ public final class PhaseTimes {
 
     private PhaseTimes() {}
 
-    /** Empty unless both members recorded their phases. Patroni and older agents don't. */
+    /** Empty unless both members recorded their phases. Patroni doesn't. */
     public static Optional<String> read(
             Session session, ClusterAccess cluster, Leadership.Held ended) {
         try {

@@ -329,7 +329,7 @@ class CheckCommandsTest {
                 ", 'pending_restart': true, 'pending_restart_reason': {'shared_buffers': {}}, 'volumes': {'data': {'free_bytes': 5120, 'total_bytes': 102400}}");
         standby(2, 5 << 20, ", 'timeline': 4");
         apis.getFirst().answers("GET /metrics", 200, "kumki_lease_guard_running{name=\"a\"} 0.0\n");
-        apis.getFirst().answers("GET /facts", 200, "{}"); // an older agent
+        apis.getFirst().answers("GET /facts", 200, "{}"); // Patroni
         OperatorStore.ServerHealth quick =
                 new OperatorStore.ServerHealth("e2", Optional.of(Duration.ZERO), List.of());
         store.health(
@@ -362,7 +362,7 @@ class CheckCommandsTest {
                                 UNKNOWN   security: postgresql0: its security, certificates and local settings weren't checked, because its agent doesn't report them
                                           This needs Kumki 0.4 or newer there. Its restapi.authentication and restapi.allowlist must admit the caller.
                                 NOTE      members: postgresql0 reports no self-tests
-                                          This needs a newer Kumki there, which must admit the caller.
+                                          This needs Kumki there, which must admit the caller.
                                 NOTE      sync: replication is asynchronous, so a failover can lose the last commits
                                           To prevent that: kumkictl edit-config -s synchronous_mode=true
                                 1 critical, 6 warnings, 2 notes, 1 unknown

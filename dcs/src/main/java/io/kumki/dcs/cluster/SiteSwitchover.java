@@ -17,7 +17,7 @@ public record SiteSwitchover(ClusterView cluster, ClusterSettings settings, Site
         if (members().isEmpty()) {
             return Optional.of("no member is in the site \"" + site + "\"" + sites());
         }
-        // an older agent ignores the site, and might hand over to another one
+        // Patroni ignores the site, and might hand over to another one
         if (cluster.leaderMember().filter(leader -> leader.site().isEmpty()).isPresent()) {
             return Optional.of(
                     "the leader reports no site, so it may ignore one. Name a candidate instead");

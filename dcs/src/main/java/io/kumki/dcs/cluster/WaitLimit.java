@@ -63,8 +63,7 @@ public record WaitLimit(Duration time, boolean givesUp) {
     }
 
     /**
-     * Only what differs from the default, because Patroni and older agents refuse unknown fields in
-     * some requests.
+     * Only what differs from the default, because Patroni refuses unknown fields in some requests.
      */
     public SortedMap<String, String> fields() {
         SortedMap<String, String> fields = new TreeMap<>();

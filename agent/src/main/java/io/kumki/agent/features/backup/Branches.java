@@ -29,7 +29,7 @@ import java.util.stream.Stream;
  * block.
  *
  * <p>The cluster's {@link LineRecord} settles which line is its own. A timeline that the record
- * doesn't cover, such as that of an older agent, counts only if no other branch competes with it.
+ * doesn't cover, such as that of Patroni, counts only if no other branch competes with it.
  */
 public final class Branches {
 

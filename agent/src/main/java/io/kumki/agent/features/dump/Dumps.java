@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The directory is the only state. A member leaves the schedule to a {@linkplain
  * DumpPlan#candidates preferred one} only if that one reports working dumps. So members without the
- * section, or with an older agent, cause no gap.
+ * section, or with Patroni, cause no gap.
  */
 public final class Dumps implements DumpControl {
     private static final Logger LOG = LoggerFactory.getLogger(Dumps.class);

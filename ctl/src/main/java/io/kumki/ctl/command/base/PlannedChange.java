@@ -115,13 +115,13 @@ public final class PlannedChange {
                                 "transactions?within=" + seconds,
                                 null,
                                 MemberApi.PROBE);
-        // Patroni and older agents take an unknown path for a health check
+        // Patroni takes an unknown path for a health check
         if (answer.status() != 200 && answer.status() != 503) {
             throw new ApiUnreachableException(
                     "it answered " + answer.status() + ", " + answer.body());
         }
         if (!answer.json().has("ended")) {
-            throw new ApiUnreachableException("it runs Patroni or an older agent");
+            throw new ApiUnreachableException("it runs Patroni");
         }
         return answer.json();
     }

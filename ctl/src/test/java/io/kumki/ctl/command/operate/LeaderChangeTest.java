@@ -287,7 +287,7 @@ class LeaderChangeTest {
         api.answers("GET /transactions", 200, "{\"role\": \"primary\"}");
         Result result = kumkictl.run("switchover", "--force", "--give-up");
         assertThat(result.exitCode()).isOne();
-        assertThat(result.err()).contains("it runs Patroni or an older agent");
+        assertThat(result.err()).contains("it runs Patroni");
         assertThat(api.changes()).isEmpty();
     }
 }
