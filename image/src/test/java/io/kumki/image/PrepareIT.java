@@ -65,7 +65,7 @@ class PrepareIT {
         for (String loss : List.of("true", "rm .env")) {
             assertThat(checkout.type(loss + "; " + PREPARE + shown))
                     .contains("PGBOUNCER_ENABLED: \"false\"")
-                    .doesNotContain("pooler-sidecar", "target: 5002");
+                    .doesNotContain("\n  pooler1:", "target: 5002");
         }
         for (String mode : List.of("session", "transaction")) {
             assertThat(
@@ -76,7 +76,7 @@ class PrepareIT {
                                             + "; rm .env; "
                                             + PREPARE
                                             + shown))
-                    .contains("PGBOUNCER_POOL_MODE: " + mode, "pooler-sidecar", "target: 5002");
+                    .contains("PGBOUNCER_POOL_MODE: " + mode, "\n  pooler1:", "target: 5002");
         }
         assertThat(checkout.refused(PREPARE.replace("; ", " && ") + " --pooler fast"))
                 .contains("write session, transaction or off");
@@ -92,7 +92,10 @@ class PrepareIT {
                         "single.yml up -d",
                         "citus.yml down",
                         "ha.yml -f postgrest.yml up -d node1")) {
-            assertThat(checkout.refused("docker compose --env-file other.env -f " + command))
+            assertThat(
+                            checkout.refused(
+                                    "env -u COMPOSE_PROJECT_NAME docker compose --env-file other.env -f "
+                                            + command))
                     .contains("compose/.env is missing");
         }
         checkout.type("rm .env; echo 'services: {web: {image: web}}' >../docker-compose.yml");
@@ -136,12 +139,14 @@ class PrepareIT {
                 .contains("name: kumki-")
                 .doesNotContain(checkout.name);
 
-        Docker.docker(
-                "volume",
-                "create",
-                "--label=com.docker.compose.project=" + checkout.name,
-                "--label=com.docker.compose.volume=node1",
-                checkout.name + "_node1");
+        for (String volume : List.of("node1", "backups")) {
+            Docker.docker(
+                    "volume",
+                    "create",
+                    "--label=com.docker.compose.project=" + checkout.name,
+                    "--label=com.docker.compose.volume=" + volume,
+                    checkout.name + "_" + volume);
+        }
         assertThat(checkout.type("rm -r .env .cluster secrets; " + PREPARE))
                 .contains("its secrets are lost", "\\password app");
     }
