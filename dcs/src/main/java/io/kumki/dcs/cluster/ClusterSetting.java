@@ -126,9 +126,7 @@ public enum ClusterSetting {
     REST_MEMBERS_ONLY(
             new Flag(true),
             "a REST API without other protection [takes changes only from members' machines and `kumkictl`](../tasks/security.md#the-rest-api)"),
-    EDITION(
-            new SettingType.EditionName(),
-            "the [edition of defaults](editions.md) that the cluster was created with. Only `doctor` reads it"),
+    EDITION(new Unsupported(), "a record of Kumki 0.7.0, which the leader removes from etcd"),
     PRIMARY_RACE_BACKOFF(new Unsupported(), "no election waits for it; causes a warning");
 
     /**

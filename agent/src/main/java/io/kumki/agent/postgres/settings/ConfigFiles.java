@@ -275,7 +275,7 @@ public final class ConfigFiles {
         SortedMap<String, String> settings = new TreeMap<>(parameters);
         boolean generated = Files.exists(conf) && GeneratedConf.isGenerated(conf);
         carrySyncNames(settings, before, generated && !(role instanceof Role.Standby));
-        SortedMap<String, String> defaults = new TreeMap<>(installation.config().defaults());
+        SortedMap<String, String> defaults = new TreeMap<>(ServerParameters.defaults(installation));
         // one reload changes both, so the steps that protect commits protect consumers too
         String slots = SyncStandbys.slotsOf(settings.getOrDefault(SYNC_NAMES, ""));
         if (standbySlots() == StandbySlots.ALWAYS) {
