@@ -160,7 +160,7 @@ ENV PATH=/usr/local/bin:/usr/lib/postgresql/${PG_MAJOR}/bin:/usr/sbin:/usr/bin:/
     KUMKI_IMAGE_BIN_DIR=/usr/lib/postgresql/${PG_MAJOR}/bin
 LABEL org.opencontainers.image.title="Kumki" \
       org.opencontainers.image.description="PostgreSQL with a high-availability agent" \
-      org.opencontainers.image.version="0.7.0" \
+      org.opencontainers.image.version="0.8.0" \
       org.opencontainers.image.licenses="Apache-2.0"
 USER postgres
 VOLUME /var/lib/postgresql

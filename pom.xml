@@ -5,7 +5,7 @@
 
   <groupId>io.kumki</groupId>
   <artifactId>kumki</artifactId>
-  <version>0.7.0</version>
+  <version>0.8.0</version>
   <packaging>pom</packaging>
   <name>Kumki</name>
   <description>High availability for PostgreSQL</description>

@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.kumki</groupId>
     <artifactId>kumki</artifactId>
-    <version>0.7.0</version>
+    <version>0.8.0</version>
   </parent>
 
   <artifactId>kumki-tools</artifactId>
