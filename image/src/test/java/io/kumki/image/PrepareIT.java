@@ -78,7 +78,7 @@ class PrepareIT {
                                             + shown))
                     .contains("PGBOUNCER_POOL_MODE: " + mode, "\n  pooler1:", "target: 5002");
         }
-        assertThat(checkout.refused(PREPARE.replace("; ", " && ") + " --pooler fast"))
+        assertThat(checkout.refused("./prepare --no-build --pooler fast"))
                 .contains("write session, transaction or off");
     }
 
