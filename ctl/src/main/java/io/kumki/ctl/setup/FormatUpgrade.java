@@ -186,7 +186,7 @@ record FormatUpgrade(Path directory) {
             lines.add(
                     "Files in clients were missing, so these values are a guess. Compare the new files with those in use.");
         }
-        return lines;
+        return List.copyOf(lines);
     }
 
     private Map<Choice, String> timeLimits() {

@@ -71,6 +71,11 @@ class CheckCommandsTest {
     }
 
     private void standby(int member, long lagBytes, String more) {
+        String backups = ", 'backup': {}";
+        standbyWithoutBackups(member, lagBytes, more.contains("backup") ? more : more + backups);
+    }
+
+    private void standbyWithoutBackups(int member, long lagBytes, String more) {
         reports(
                 member,
                 "'replication_state': 'streaming', 'xlog': {'received_since_start': true, 'replayed_location': "
@@ -261,8 +266,12 @@ class CheckCommandsTest {
 
     @Test
     void doctor_reports_missing_failing_and_late_backups() {
+        standbyWithoutBackups(1, 0, "");
+        standbyWithoutBackups(2, 0, "");
         primary("");
         assertThat(doctor()).contains("WARNING   backups: Kumki takes no backups");
+        standby(1, 0, "");
+        standby(2, 0, "");
         primary(", 'backup': {'failing': true}");
         assertThat(doctor()).contains("no complete backup", "the backups on postgresql0 fail");
         primary(", 'backup': {'age_seconds': 129601, 'interval_seconds': 86400}");
@@ -276,12 +285,12 @@ class CheckCommandsTest {
     @Test
     void doctor_names_the_members_that_have_backups_off() {
         primary("");
-        standby(1, 0, ", 'backup_verification': {}");
+        standbyWithoutBackups(2, 0, "");
         assertThat(doctor())
                 .contains(
                         "CRITICAL  backups: postgresql0 has backups off",
                         "WARNING   backups: postgresql2 has backups off");
-        standby(2, 0, ", 'kumki': {'version': '0.1.0'}");
+        apis.get(2).answers("GET /patroni", 200, "{\"state\": \"running\"}"); // Patroni
         assertThat(doctor()).doesNotContain("postgresql2 has backups off");
     }
 

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
@@ -128,7 +128,7 @@ public final class LocalLogins {
 
     private List<String> guards(
             HbaLine open, Collection<String> superusers, List<String> ownRules) {
-        SortedSet<String> roles = new TreeSet<>(superusers);
+        Set<String> roles = new TreeSet<>(superusers);
         roles.add(superuser());
         ownRoles()
                 .filter(role -> role.password().isPresent())
