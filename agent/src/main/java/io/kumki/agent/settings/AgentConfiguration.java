@@ -13,6 +13,7 @@ import io.kumki.agent.postgres.settings.AdoptedParameters;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.ApiToken;
+import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Member;
@@ -437,6 +438,10 @@ public final class AgentConfiguration implements ConfigurationSource {
                 values.put(key, value);
             }
         });
+        // Kumki and Patroni read an empty object as a missing key, so it couldn't get its defaults
+        if (values.isEmpty()) {
+            values.put(ClusterSetting.TTL.key(), ClusterSetting.TTL.plainValue(values));
+        }
         return values;
     }
 

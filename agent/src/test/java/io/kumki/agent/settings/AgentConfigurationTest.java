@@ -11,6 +11,7 @@ import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.Site;
+import io.kumki.dcs.json.ConfigJson;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -49,6 +50,17 @@ class AgentConfigurationTest {
                 NodeConfigReader.read(new LocalConfigLoader(Optional.of(file), Map.of()).load())
                         .config();
         return new AgentConfiguration(node, "http://127.0.0.1:8008/patroni");
+    }
+
+    /** The leader would otherwise write it again in each turn, and never turn synchronous. */
+    @Test
+    void aFileWithoutSettingsGivesAConfigurationThatCanBeReadBack(@TempDir Path directory)
+            throws Exception {
+        String written = ConfigJson.write(configuration(directory).ownDynamicConfig());
+
+        assertThat(ConfigJson.read(written, 1).value())
+                .map(ClusterSettings::of)
+                .contains(ClusterSettings.DEFAULT);
     }
 
     @Test
