@@ -417,10 +417,9 @@ final class ActionPerformer {
                             .addKeyValue(
                                     "reason", result.succeeded() ? result.result() : result.cause())
                             .log(
-                                    "WAL replay was paused, because the primary has higher limits for"
-                                            + " connections or workers than this standby: replay is"
-                                            + " resumed, or the standby restarted with the same"
-                                            + " limits. To keep replay paused, enter maintenance mode");
+                                    "WAL replay was paused, so the agent resumes it. If the primary's higher"
+                                            + " limits for connections or workers have paused it, the standby restarts"
+                                            + " with those. To keep replay paused, enter maintenance mode");
                 });
     }
 
