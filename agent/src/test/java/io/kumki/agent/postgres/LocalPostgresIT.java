@@ -346,7 +346,7 @@ class LocalPostgresIT {
                 .singleElement()
                 .asString()
                 .startsWith(
-                        "pg_hba: line 3 of the file: invalid connection type \"hst\"; the rules");
+                        "pg_hba: line 3 of the file is invalid, and pg_hba_file_rules says why; the rules");
 
         expectDone(pg.server.restart(LIMIT, new Cancellation()));
 

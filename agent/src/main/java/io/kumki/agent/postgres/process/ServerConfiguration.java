@@ -51,9 +51,13 @@ public final class ServerConfiguration {
     /** A change of leader observes the server many times in a row. */
     private static final Duration BETWEEN_LOOKS = Duration.ofMillis(500);
 
-    /** A rule that was read has a type, also if the server remarks that it can't match. */
+    /**
+     * A rule that was read has a type, also if the server remarks that it can't match. The error of
+     * any other rule quotes a part of it, which no client of the REST API may see.
+     */
     private static final String WRONG_RULES =
-            "SELECT pg_catalog.concat('line ', line_number, ' of the file: ', error), type"
+            "SELECT pg_catalog.concat('line ', line_number, ' of the file', CASE WHEN type IS NULL"
+                    + " THEN ' is invalid, and pg_hba_file_rules says why' ELSE ': ' || error END), type"
                     + " FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL"
                     + " ORDER BY type IS NOT NULL, line_number LIMIT 20";
 

@@ -15,9 +15,7 @@ class AccessProblemsTest {
                     Optional.of("hostssl"));
 
     private static final List<Optional<String>> REFUSED =
-            List.of(
-                    Optional.of("line 4 of the file: invalid authentication method"),
-                    Optional.empty());
+            List.of(Optional.of("line 4 of the file is invalid"), Optional.empty());
 
     /** PostgreSQL loads such a file. */
     @Test
