@@ -32,6 +32,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** Lets the REST API act on the loop; everything happens on the loop's context. */
@@ -39,6 +40,9 @@ public final class AgentControl implements NodeControl {
 
     /** The limit for a question to another member while a person waits for the answer. */
     private static final Duration ASK_LIMIT = Duration.ofSeconds(2);
+
+    /** A busy candidate that misses this limit gets the whole request refused, so it is longer. */
+    private static final Duration CANDIDATE_LIMIT = Duration.ofSeconds(5);
 
     private final HaLoop loop;
     private final ClusterStore store;
@@ -113,15 +117,27 @@ public final class AgentControl implements NodeControl {
     public Future<List<Candidacy>> askCandidates(Collection<MemberName> names) {
         return readCluster()
                 .compose(view -> {
-                    List<Member> members =
-                            Stream.concat(names.stream(), view.leader().stream())
-                                    .distinct()
-                                    .map(view::member)
-                                    .flatMap(Optional::stream)
-                                    .toList();
-                    return clock.onLoop(() -> peers.ask(members, ASK_LIMIT))
-                            .map(answers -> candidacies(view, names, answers));
+                    var candidates = ask(view, names.stream(), CANDIDATE_LIMIT);
+                    var leader =
+                            ask(
+                                    view,
+                                    view.leader().stream().filter(name -> !names.contains(name)),
+                                    ASK_LIMIT);
+                    return Future.all(candidates, leader)
+                            .map(_ -> {
+                                SortedMap<MemberName, PeerAnswer> answers =
+                                        new TreeMap<>(leader.result());
+                                answers.putAll(candidates.result());
+                                return candidacies(view, names, answers);
+                            });
                 });
+    }
+
+    private Future<SortedMap<MemberName, PeerAnswer>> ask(
+            ClusterView view, Stream<MemberName> names, Duration limit) {
+        List<Member> members =
+                names.distinct().map(view::member).flatMap(Optional::stream).toList();
+        return clock.onLoop(() -> peers.ask(members, limit));
     }
 
     private List<Candidacy> candidacies(
