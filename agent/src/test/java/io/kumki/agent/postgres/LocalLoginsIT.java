@@ -112,6 +112,10 @@ class LocalLoginsIT {
             await(pg.server.applyConfiguration(withoutRules(pg, false)));
             assertThat(pg.dataDir().resolve("pg_hba.conf")).hasContent(guarded);
             assertThat(pg.query("SELECT current_user")).isEqualTo("postgres");
+
+            pg.sql("ALTER ROLE app SUPERUSER");
+            await(pg.server.reload());
+            pg.observeUntil(_ -> admitted(pg, LOOPBACK, roles).isEmpty());
         }
     }
 

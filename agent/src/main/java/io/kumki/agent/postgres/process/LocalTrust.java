@@ -19,8 +19,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Guards initdb's {@code trust} rules in an existing cluster, once. The server must run, because
- * only it can name the superusers, and show that the agent's own passwords are right.
+ * Guards initdb's {@code trust} rules in an existing cluster, after each start and reload. The
+ * server must run, because only it can name the superusers, and show that the agent's own passwords
+ * are right.
  */
 final class LocalTrust {
 
@@ -37,11 +38,17 @@ final class LocalTrust {
         this.logins = new LocalLogins(config);
     }
 
-    boolean isOpen() throws IOException {
+    boolean needsGuards() throws IOException {
+        return logins.applies() && LocalLogins.needsGuards(rules());
+    }
+
+    boolean hasGuards() throws IOException {
+        return LocalLogins.hasGuards(rules());
+    }
+
+    private String rules() throws IOException {
         Path file = files.accessFile("pg_hba.conf");
-        return logins.applies()
-                && Files.isRegularFile(file)
-                && LocalLogins.trustsEveryone(ForeignText.read(file));
+        return Files.isRegularFile(file) ? ForeignText.read(file) : "";
     }
 
     /**
@@ -95,7 +102,7 @@ final class LocalTrust {
     boolean close(Roles roles) throws IOException {
         return roles.obstacle().isEmpty()
                 && files.editAccessRules(file ->
-                        LocalLogins.trustsEveryone(file)
+                        LocalLogins.needsGuards(file)
                                 ? logins.guarded(file, roles.superusers())
                                 : file);
     }

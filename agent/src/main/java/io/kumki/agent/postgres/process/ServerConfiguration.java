@@ -424,7 +424,7 @@ public final class ServerConfiguration {
         LocalTrust trust = new LocalTrust(installation.config(), files);
         try {
             // without a role, the data may still be another cluster's
-            if (installation.role().is(ServerRole.NONE) || !trust.isOpen()) {
+            if (installation.role().is(ServerRole.NONE) || !trust.needsGuards()) {
                 return Optional.empty();
             }
             LocalTrust.Roles roles = heartbeat.ask(server, WAIT, trust::ask);
@@ -432,9 +432,9 @@ public final class ServerConfiguration {
                 LOG.atWarn()
                         .addKeyValue("file", files.accessFile("pg_hba.conf"))
                         .log(
-                                "initdb's rules admitted every local user as a superuser. Superusers and the cluster's own roles now need their passwords");
+                                "initdb's rules trust every local user, so the present superusers and the cluster's own roles now need their passwords");
             }
-            return roles.obstacle();
+            return trust.hasGuards() ? Optional.empty() : roles.obstacle();
         } catch (IOException e) {
             return Optional.of("pg_hba: can't guard initdb's trust rules: " + e);
         }

@@ -58,9 +58,13 @@ public final class LocalLogins {
                 && !config.sockets().trustsLocalUsers();
     }
 
-    /** Whether the file has a rule of initdb that nothing guards. */
-    public static boolean trustsEveryone(String file) {
-        return !file.contains(ADDED) && file.lines().anyMatch(OF_INITDB::contains);
+    /** Whether the file still has one of initdb's {@code trust} rules. */
+    public static boolean needsGuards(String file) {
+        return file.lines().anyMatch(OF_INITDB::contains);
+    }
+
+    public static boolean hasGuards(String file) {
+        return file.contains(ADDED);
     }
 
     /** Whether the agent can log in as the superuser without a password. */
@@ -105,8 +109,8 @@ public final class LocalLogins {
     }
 
     /**
-     * The file with guards above each of initdb's rules. Those rules stay for all other roles, so
-     * that local applications keep working.
+     * The file with guards above each of initdb's rules, in place of any earlier guards. Those
+     * rules stay for all other roles, so that local applications keep working.
      */
     public String guarded(String file, Collection<String> superusers) {
         List<String> ownRules = file.lines().filter(line -> !OF_INITDB.contains(line)).toList();
@@ -116,7 +120,9 @@ public final class LocalLogins {
                 guards(HbaLine.of(line.stripTrailing()), superusers, ownRules)
                         .forEach(guard -> text.append(guard).append('\n'));
             }
-            text.append(line);
+            if (!line.stripTrailing().endsWith(ADDED)) {
+                text.append(line);
+            }
         }
         return text.toString();
     }
