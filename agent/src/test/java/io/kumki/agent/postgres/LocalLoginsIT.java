@@ -113,7 +113,13 @@ class LocalLoginsIT {
             assertThat(pg.dataDir().resolve("pg_hba.conf")).hasContent(guarded);
             assertThat(pg.query("SELECT current_user")).isEqualTo("postgres");
 
-            pg.sql("ALTER ROLE app SUPERUSER");
+            pg.sql("ALTER ROLE app SUPERUSER", "ALTER ROLE replicator PASSWORD 'other'");
+            await(pg.server.reload());
+            assertThat(pg.server.parameterProblems())
+                    .as("the new superuser is unguarded")
+                    .hasSize(1);
+
+            pg.sql("ALTER ROLE replicator PASSWORD 'rep:pass'");
             await(pg.server.reload());
             pg.observeUntil(_ -> admitted(pg, LOOPBACK, roles).isEmpty());
         }

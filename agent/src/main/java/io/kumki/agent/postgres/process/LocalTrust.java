@@ -4,6 +4,7 @@ import io.kumki.agent.config.PasswordPair;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.LocalLogins;
 import io.kumki.agent.postgres.sql.StoredPassword;
@@ -14,9 +15,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Guards initdb's {@code trust} rules in an existing cluster, after each start and reload. The
@@ -24,6 +29,10 @@ import java.util.stream.Stream;
  * are right.
  */
 final class LocalTrust {
+
+    private static final Logger LOG = LoggerFactory.getLogger(LocalTrust.class);
+
+    private static final Duration WAIT = Duration.ofSeconds(2);
 
     private static final String SUPERUSERS =
             "SELECT rolname FROM pg_catalog.pg_roles WHERE rolsuper AND rolcanlogin";
@@ -38,35 +47,42 @@ final class LocalTrust {
         this.logins = new LocalLogins(config);
     }
 
-    boolean needsGuards() throws IOException {
-        return logins.applies() && LocalLogins.needsGuards(rules());
-    }
-
-    boolean hasGuards() throws IOException {
-        return LocalLogins.hasGuards(rules());
-    }
-
-    private String rules() throws IOException {
-        Path file = files.accessFile("pg_hba.conf");
-        return Files.isRegularFile(file) ? ForeignText.read(file) : "";
-    }
-
     /**
-     * What the server says about the roles.
-     *
-     * @param obstacle why the guards would lock the agent out, with the remedy
+     * @param reload tells the server to read the changed file
+     * @return why every local user can still log in as a superuser
      */
-    record Roles(List<String> superusers, Optional<String> obstacle) {}
-
-    Roles ask(Connection connection) throws SQLException {
-        return new Roles(
-                Sql.textRows(connection, SUPERUSERS).stream()
-                        .flatMap(row -> row.getFirst().stream())
-                        .toList(),
-                obstacle(connection)
-                        .map(why -> "pg_hba: every local user can log in as a superuser, " + why));
+    Optional<String> guard(Heartbeat heartbeat, ProcessIdentity server, BooleanSupplier reload)
+            throws SQLException {
+        Path file = files.accessFile("pg_hba.conf");
+        try {
+            String rules =
+                    logins.applies() && Files.isRegularFile(file) ? ForeignText.read(file) : "";
+            if (!LocalLogins.needsGuards(rules)) {
+                return Optional.empty();
+            }
+            List<String> superusers =
+                    heartbeat.ask(server, WAIT, connection -> Sql.column(connection, SUPERUSERS));
+            if (logins.guarded(rules, superusers).equals(rules)) {
+                return Optional.empty();
+            }
+            Optional<String> obstacle = heartbeat.ask(server, WAIT, this::obstacle);
+            if (obstacle.isEmpty()
+                    && files.editAccessRules(now ->
+                            LocalLogins.needsGuards(now) ? logins.guarded(now, superusers) : now)
+                    && reload.getAsBoolean()) {
+                LOG.atWarn()
+                        .addKeyValue("file", file)
+                        .log(
+                                "initdb's rules trust every local user, so the present superusers and the cluster's own roles now need their passwords");
+            }
+            return obstacle.map(
+                    why -> "pg_hba: every local user can log in as a superuser, " + why);
+        } catch (IOException e) {
+            return Optional.of("pg_hba: can't guard initdb's trust rules: " + e);
+        }
     }
 
+    /** Why the guards would lock the agent out, with the remedy. */
     private Optional<String> obstacle(Connection connection) throws SQLException {
         for (Credentials role : logins.ownRoles().toList()) {
             String name = role.username().orElse(System.getProperty("user.name"));
@@ -94,16 +110,5 @@ final class LocalTrust {
         return Stream.of(PasswordPair.InForce.OLD, PasswordPair.InForce.NEXT)
                 .flatMap(which -> role.using(which).password().stream())
                 .distinct();
-    }
-
-    /**
-     * @return whether the file has changed
-     */
-    boolean close(Roles roles) throws IOException {
-        return roles.obstacle().isEmpty()
-                && files.editAccessRules(file ->
-                        LocalLogins.needsGuards(file)
-                                ? logins.guarded(file, roles.superusers())
-                                : file);
     }
 }

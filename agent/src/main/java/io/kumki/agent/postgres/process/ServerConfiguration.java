@@ -394,7 +394,13 @@ public final class ServerConfiguration {
     /** A running server keeps its previous rules. Only a start fails on invalid ones. */
     private void lookAtAccessRules(ProcessIdentity server) {
         try {
-            List<String> problems = new ArrayList<>(endLocalTrust(server).stream().toList());
+            List<String> problems = new ArrayList<>();
+            // without a role, the data may still be another cluster's
+            if (!installation.role().is(ServerRole.NONE)) {
+                new LocalTrust(installation.config(), files)
+                        .guard(heartbeat, server, () -> process.signal(server, Signal.HUP))
+                        .ifPresent(problems::add);
+            }
             List<List<Optional<String>>> wrong =
                     heartbeat.ask(
                             server, WAIT, connection -> Sql.textRows(connection, WRONG_RULES));
@@ -416,27 +422,6 @@ public final class ServerConfiguration {
             LOG.atDebug()
                     .addKeyValue("error", e.getMessage())
                     .log("can't read the server's view of pg_hba.conf");
-        }
-    }
-
-    /** Returns why every local user can still log in as a superuser. */
-    private Optional<String> endLocalTrust(ProcessIdentity server) throws SQLException {
-        LocalTrust trust = new LocalTrust(installation.config(), files);
-        try {
-            // without a role, the data may still be another cluster's
-            if (installation.role().is(ServerRole.NONE) || !trust.needsGuards()) {
-                return Optional.empty();
-            }
-            LocalTrust.Roles roles = heartbeat.ask(server, WAIT, trust::ask);
-            if (trust.close(roles) && process.signal(server, Signal.HUP)) {
-                LOG.atWarn()
-                        .addKeyValue("file", files.accessFile("pg_hba.conf"))
-                        .log(
-                                "initdb's rules trust every local user, so the present superusers and the cluster's own roles now need their passwords");
-            }
-            return trust.hasGuards() ? Optional.empty() : roles.obstacle();
-        } catch (IOException e) {
-            return Optional.of("pg_hba: can't guard initdb's trust rules: " + e);
         }
     }
 

@@ -63,10 +63,6 @@ public final class LocalLogins {
         return file.lines().anyMatch(OF_INITDB::contains);
     }
 
-    public static boolean hasGuards(String file) {
-        return file.contains(ADDED);
-    }
-
     /** Whether the agent can log in as the superuser without a password. */
     public boolean hasPeerLogin() {
         return (superuser().equals(systemUser) || !config.parameters().containsKey("ident_file"))
