@@ -1754,7 +1754,7 @@ components:
         text/html:
           schema: {type: string}
     Conflict:
-      description: another client changed it first
+      description: other clients changed it first
       content:
         text/html:
           schema: {type: string}

@@ -292,8 +292,19 @@ public final class FakeNode implements NodeView, NodeControl {
             Map<String, Object> values, OptionalLong expectedRevision) {
         asked.add(values);
         asked.add(expectedRevision);
+        if (fasterWrite.isPresent()) {
+            store = fasterWrite;
+            fasterWrite = Optional.empty();
+            return Future.succeededFuture(new WriteOutcome.Rejected("revision changed"));
+        }
         return Future.succeededFuture(writeOutcome);
     }
+
+    /**
+     * What the store holds after another write, which wins against the next one of the
+     * configuration.
+     */
+    public volatile Optional<ClusterView> fasterWrite = Optional.empty();
 
     @Override
     public void wake() {

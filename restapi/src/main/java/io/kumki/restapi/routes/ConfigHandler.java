@@ -43,6 +43,12 @@ final class ConfigHandler {
     /** Clients limit the size of all headers, often to 8 KB. */
     private static final int MAX_WARNING_CHARS = 2000;
 
+    /**
+     * A patch is merged again if another write came first. Agents write the configuration too, and
+     * a client can't foresee that.
+     */
+    private static final int PATCH_TRIES = 5;
+
     private final NodeView view;
     private final NodeControl control;
     private final ReadBack readBack;
@@ -113,40 +119,42 @@ final class ConfigHandler {
     }
 
     Future<Answer> patch(Endpoint.Call call) {
-        return control.readCluster()
-                .compose(cluster -> {
-                    DynamicConfig config = stored(cluster, 503);
-                    Map<String, @Nullable Object> merged =
-                            ConfigPatch.apply(config.values(), unmasked(call, cluster));
-                    return ConfigPatch.same(config.values(), merged)
-                            ? Future.succeededFuture(merged)
-                            : checked(cluster, merged)
-                                    .compose(_ -> write(merged, config.modRevision()));
-                })
+        return patched(call, 1)
                 .map(merged -> {
                     control.wake();
                     return written(merged);
                 });
     }
 
-    private Future<Map<String, @Nullable Object>> write(
-            Map<String, @Nullable Object> merged, long revision) {
-        return control.writeConfig(values(merged), OptionalLong.of(revision))
-                .map(outcome ->
-                        switch (outcome) {
-                            case WriteOutcome.Applied _ -> merged;
-                            case WriteOutcome.Rejected rejected when rejected.byEtcd() ->
-                                    throw notWritten(rejected);
-                            case WriteOutcome.Rejected(String reason, _) ->
-                                    throw Refusal.page(
-                                            409,
-                                            "the configuration was not changed because"
-                                                    + " another client changed it first; read it and"
-                                                    + " send the patch again ("
-                                                    + reason
-                                                    + ")");
-                            case WriteOutcome.Unknown _ -> throw unknown();
-                        });
+    private Future<Map<String, @Nullable Object>> patched(Endpoint.Call call, int tries) {
+        return control.readCluster()
+                .compose(cluster -> {
+                    DynamicConfig config = stored(cluster, 503);
+                    Map<String, @Nullable Object> merged =
+                            ConfigPatch.apply(config.values(), unmasked(call, cluster));
+                    if (ConfigPatch.same(config.values(), merged)) {
+                        return Future.succeededFuture(merged);
+                    }
+                    return checked(cluster, merged)
+                            .compose(_ ->
+                                    control.writeConfig(
+                                            values(merged), OptionalLong.of(config.modRevision())))
+                            .compose(outcome ->
+                                    switch (outcome) {
+                                        case WriteOutcome.Applied _ ->
+                                                Future.succeededFuture(merged);
+                                        case WriteOutcome.Rejected rejected
+                                                when rejected.byEtcd() ->
+                                                throw notWritten(rejected);
+                                        case WriteOutcome.Rejected _ when tries < PATCH_TRIES ->
+                                                patched(call, tries + 1);
+                                        case WriteOutcome.Rejected _ ->
+                                                throw Refusal.page(
+                                                        409,
+                                                        "the configuration was not changed because other clients keep changing it; send the patch again");
+                                        case WriteOutcome.Unknown _ -> throw unknown();
+                                    });
+                });
     }
 
     Future<Answer> put(Endpoint.Call call) {

@@ -123,7 +123,23 @@ class ControlTest {
     }
 
     @Test
-    void aPatchThatLosesTheRaceIsA409Page() {
+    void aPatchThatLosesARaceIsMergedWithTheOtherWrite() {
+        api.node.fasterWrite =
+                Optional.of(
+                        Nodes.withConfig(
+                                Nodes.cluster(),
+                                new DynamicConfig(Map.of("synchronous_mode", true), 68)));
+        Reply reply = api.call("PATCH", "/config", "{\"pause\": true}");
+        assertThat(reply.status()).isEqualTo(200);
+        assertThat(api.node.asked)
+                .endsWith(
+                        Map.of("synchronous_mode", true, "pause", true),
+                        OptionalLong.of(68),
+                        "wake");
+    }
+
+    @Test
+    void aPatchThatLosesEveryRaceIsA409Page() {
         api.node.writeOutcome = new WriteOutcome.Rejected("revision changed");
         Reply reply = api.call("PATCH", "/config", "{\"ttl\": 20}");
         assertThat(reply.status()).isEqualTo(409);

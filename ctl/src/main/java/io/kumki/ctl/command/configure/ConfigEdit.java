@@ -112,29 +112,37 @@ record ConfigEdit(
     }
 
     void refuseConcurrentChange(ClusterView now) {
-        if (now.config().filter(last -> last.modRevision() == config.modRevision()).isEmpty()) {
+        if (!basedOn(now)) {
             throw concurrentChange();
         }
     }
 
-    private static CtlException concurrentChange() {
+    private boolean basedOn(ClusterView now) {
+        return now.config().filter(last -> last.modRevision() == config.modRevision()).isPresent();
+    }
+
+    static CtlException concurrentChange() {
         return new CtlException("Config modification aborted due to concurrent changes");
     }
 
     /**
      * A new remote goes through the leader, which compares its data with the remote's first.
      * Without a leader no primary would stop.
+     *
+     * @return false if another write came first, so that nothing was written
      */
-    void write() {
+    boolean write() {
         if (movesRemote()) {
             ClusterView now = cluster.read();
             if (now.leaderMember().isPresent()) {
-                refuseConcurrentChange(now);
+                if (!basedOn(now)) {
+                    return false;
+                }
                 writeThrough(now.leaderMember().get());
-                return;
+                return true;
             }
         }
-        writeToStore();
+        return writeToStore();
     }
 
     private void writeThrough(Member leader) {
@@ -156,7 +164,7 @@ record ConfigEdit(
     }
 
     @SuppressWarnings("NullAway") // JSON has nulls; the port's type says so in words only
-    private void writeToStore() {
+    private boolean writeToStore() {
         WriteOutcome outcome =
                 cluster.write(
                         cluster.store()
@@ -166,8 +174,6 @@ record ConfigEdit(
         if (outcome instanceof WriteOutcome.Rejected rejected && rejected.byEtcd()) {
             throw new CtlException("Nothing was changed: " + rejected.reason());
         }
-        if (!outcome.applied()) {
-            throw concurrentChange();
-        }
+        return outcome.applied();
     }
 }

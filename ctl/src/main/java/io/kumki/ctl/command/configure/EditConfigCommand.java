@@ -28,6 +28,8 @@ import picocli.CommandLine.Option;
 @Command(name = "edit-config", description = "Change the dynamic configuration.")
 public final class EditConfigCommand extends ClusterCommand {
 
+    private static final int TRIES = 5;
+
     @Mixin private final ClusterName name = new ClusterName();
 
     @Option(
@@ -79,29 +81,47 @@ public final class EditConfigCommand extends ClusterCommand {
         return DONE;
     }
 
+    /**
+     * Begins again after a concurrent write, which may be an agent's. It doesn't if the user has
+     * confirmed the earlier difference, or if it would replace that write.
+     */
     private void editOne(ClusterAccess cluster) {
+        UnaryOperator<Map<String, @Nullable Object>> change =
+                usesEditor() ? values -> edited(cluster.name(), "", values) : changeOfOptions();
+        int allowed = force && !usesEditor() && replace == null ? TRIES : 1;
+        for (int tries = 1; !tryEdit(cluster, change); tries++) {
+            if (tries == allowed) {
+                throw ConfigEdit.concurrentChange();
+            }
+            printUnlessQuiet("The configuration has changed meanwhile. Trying again");
+        }
+    }
+
+    /** False if another write came first. */
+    private boolean tryEdit(
+            ClusterAccess cluster, UnaryOperator<Map<String, @Nullable Object>> change) {
         DynamicConfig config = configOf(cluster);
         ConfigEdit edit =
                 new ConfigEdit(
                         session(),
                         cluster,
                         config,
-                        usesEditor()
-                                ? edited(cluster.name(), "", config)
-                                : changeOfOptions()
-                                        .apply(ConfigTree.merge(config.values(), Map.of())));
+                        change.apply(ConfigTree.merge(config.values(), Map.of())));
         if (edit.changesNothing()) {
             printUnlessQuiet("Not changed");
-            return;
+            return true;
         }
         edit.refuseUnstorable();
         show(edit.difference());
         edit.warnings().forEach(warning -> console().printError("Warning: " + warning));
         edit.refuseMistakenRemote();
         if (confirmed("Apply these changes?")) {
-            edit.write();
+            if (!edit.write()) {
+                return false;
+            }
             print("Configuration changed");
         }
+        return true;
     }
 
     private void editAll(EachGroup all) {
@@ -131,7 +151,8 @@ public final class EditConfigCommand extends ClusterCommand {
         String hint =
                 "# This is group %d. Each value that you change here is changed in all groups.\n"
                         .formatted(EachGroup.number(shown));
-        return new ConfigChange(config.values(), edited(shown.name(), hint, config))::applyTo;
+        return new ConfigChange(config.values(), edited(shown.name(), hint, config.values()))
+                ::applyTo;
     }
 
     static DynamicConfig configOf(ClusterAccess cluster) {
@@ -167,9 +188,8 @@ public final class EditConfigCommand extends ClusterCommand {
     }
 
     private Map<String, @Nullable Object> edited(
-            String clusterName, String hint, DynamicConfig config) {
-        String text =
-                new Editor(session()).edit(clusterName, hint + OperatorYaml.block(config.values()));
+            String clusterName, String hint, Map<String, ? extends @Nullable Object> values) {
+        String text = new Editor(session()).edit(clusterName, hint + OperatorYaml.block(values));
         return OperatorYaml.parseMapping(text, "the edited configuration");
     }
 

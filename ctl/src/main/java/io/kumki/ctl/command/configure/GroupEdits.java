@@ -89,7 +89,9 @@ record GroupEdits(EachGroup all, Map<ClusterAccess, ConfigEdit> edits) {
         all.untilFailure(
                 group -> {
                     if (!edit(group).changesNothing()) {
-                        edit(group).write();
+                        if (!edit(group).write()) {
+                            throw ConfigEdit.concurrentChange();
+                        }
                         all.session()
                                 .console()
                                 .print("Configuration changed in group " + EachGroup.number(group));

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -190,6 +191,33 @@ class EditConfigCommandTest {
         store.set(ClusterView.EMPTY);
         assertThat(kumkictl.run("edit-config", "-s", "ttl=20").err())
                 .isEqualTo("Error: The config key does not exist in the cluster batman\n");
+    }
+
+    @Test
+    void a_forced_change_is_made_again_after_another_write() {
+        writeOnceAfterARead(Map.of("synchronous_mode", true));
+        assertThat(kumkictl.run("edit-config", "--force", "-s", "ttl=20").exitCode()).isZero();
+        assertThat(stored()).isEqualTo(Map.of("synchronous_mode", true, "ttl", 20));
+    }
+
+    @Test
+    void a_confirmed_change_or_a_replacement_is_not_made_again() throws IOException {
+        writeOnceAfterARead(Map.of("ttl", 25));
+        assertThat(kumkictl.typing("y").run("edit-config", "-s", "ttl=20").err())
+                .contains("concurrent changes");
+        writeOnceAfterARead(Map.of("ttl", 26));
+        assertThat(kumkictl.run("edit-config", "--force", "--replace", file("ttl: 20")).err())
+                .contains("concurrent changes");
+        assertThat(stored()).isEqualTo(Map.of("ttl", 26));
+    }
+
+    private void writeOnceAfterARead(Map<String, Object> values) {
+        AtomicBoolean written = new AtomicBoolean();
+        store.afterEachRead(_ -> {
+            if (!written.getAndSet(true)) {
+                var _ = store.putConfig(values, OptionalLong.empty());
+            }
+        });
     }
 
     @Test
