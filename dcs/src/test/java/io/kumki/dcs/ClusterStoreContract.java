@@ -308,7 +308,13 @@ public abstract class ClusterStoreContract {
         assertThat(read().config().orElseThrow().modRevision()).isEqualTo(revision);
 
         applied(store.putConfig(Map.of("ttl", 40), OptionalLong.of(revision)));
-        rejected(other.putConfig(Map.of("ttl", 50), OptionalLong.of(revision)));
+        assertThat(get(other.putConfig(Map.of("ttl", 50), OptionalLong.of(revision))))
+                .isInstanceOfSatisfying(
+                        WriteOutcome.Rejected.class,
+                        rejected ->
+                                assertThat(rejected.reason())
+                                        .as("may hold secrets")
+                                        .doesNotContain("ttl"));
         assertThat(read().config().orElseThrow().values()).isEqualTo(Map.of("ttl", 40));
 
         applied(other.putConfig(Map.of("ttl", 60), OptionalLong.empty()));

@@ -74,7 +74,13 @@ final class Writes {
                 .findFirst();
     }
 
+    /**
+     * Doesn't quote the dynamic configuration, because it may hold secrets and this text is logged.
+     */
     static String refusal(Write write, Optional<KeyValue> now) {
+        if (write.key().equals("config") && now.isPresent()) {
+            return "key config has another value, at revision " + now.get().getModRevision();
+        }
         return now.map(kv ->
                         "key %s holds \"%s\" at revision %d"
                                 .formatted(
