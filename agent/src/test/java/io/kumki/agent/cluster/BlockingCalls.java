@@ -62,10 +62,12 @@ final class BlockingCalls {
 
     private BlockingCalls() {}
 
-    /** For the agent's JVM. It can't use its archived modules then, and would report that. */
+    /**
+     * The options for the agent's JVM, which then refuses to start without its class archive. With
+     * {@code -javaagent}, it would ignore that archive, and need twice the CPU time for a start.
+     */
     static String options(Path record) {
-        return "-javaagent:%s -D%s=%s -Xlog:aot=off -Xlog:cds=off"
-                .formatted(JAR, FILE_PROPERTY, record);
+        return "-agentlib:instrument=%s -Xshare:on -D%s=%s".formatted(JAR, FILE_PROPERTY, record);
     }
 
     /** The stack of each recorded call. */

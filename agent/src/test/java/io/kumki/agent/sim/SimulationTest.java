@@ -194,7 +194,7 @@ class SimulationTest {
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::comparesNothing,
                         "the best wins",
-                        67L),
+                        255L),
                 argumentSet(
                         "no comparison of logs before following",
                         Mode.PLAIN,
@@ -224,7 +224,7 @@ class SimulationTest {
                         Mode.RESTORED,
                         (Function<Situation, Decision>) BrokenRules::believesEveryBackup,
                         "no acknowledged commit is lost",
-                        232L));
+                        505L));
     }
 
     @ParameterizedTest
