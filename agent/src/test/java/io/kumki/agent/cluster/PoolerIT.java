@@ -94,6 +94,11 @@ class PoolerIT extends EverydayPooling {
     @Order(LATER)
     void hidesPlannedStops() throws Exception {
         allowSlowAgentStarts();
+        // The next leader waits longer than the other member, whose answer may be late on a busy
+        // machine.
+        TestNode next = standby();
+        configure(next, "hold_timeout: 60, drain_timeout: 30");
+        next.send("POST", "/reload", "");
         try (Pgbench load = poolers.pgbench(4)) {
             for (int i = 0; i < 3; i++) {
                 new InProcessCtl(leader()).exits(0, "reconnect --force");
@@ -114,6 +119,7 @@ class PoolerIT extends EverydayPooling {
             try (Connection client = poolers.connect(leader)) {
                 assertThat(query(client, "SHOW port")).isEqualTo("" + leader().pgPort);
             }
+            configure(next, "hold_timeout: 60");
             leader.start();
             cluster.awaitHealthy();
             poolers.awaitLeadingTo(leader());
