@@ -121,7 +121,12 @@ final class PoolerDriver {
         this.directory = directory;
         this.topic = topic;
         this.clock = clock;
-        this.names = new TargetLookup(clock, () -> goal.flatMap(Goal::target), this::pass);
+        this.names =
+                new TargetLookup(
+                        clock,
+                        () -> goal.flatMap(Goal::target),
+                        () -> goal.flatMap(now -> now.settings().sidecar()),
+                        this::pass);
         this.problems = problems;
         this.dumps = new DumpWatch(topic, problems);
         this.process = processes.apply(directory, () -> clock.execute(this::pass));

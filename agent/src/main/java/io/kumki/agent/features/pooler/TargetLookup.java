@@ -3,7 +3,11 @@ package io.kumki.agent.features.pooler;
 import io.kumki.agent.names.HostNames;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.config.HostPort;
+import java.math.BigInteger;
+import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -24,6 +28,7 @@ final class TargetLookup {
 
     private final LoopClock clock;
     private final Supplier<Optional<Target>> target;
+    private final Supplier<Optional<String>> sidecar;
     private final Runnable changed;
     private boolean watching;
     private long doubtedNanos;
@@ -31,10 +36,16 @@ final class TargetLookup {
 
     /**
      * @param target empty while no pooler runs, which ends the watch
+     * @param sidecar the host name of PgBouncer's container, if it has its own
      */
-    TargetLookup(LoopClock clock, Supplier<Optional<Target>> target, Runnable changed) {
+    TargetLookup(
+            LoopClock clock,
+            Supplier<Optional<Target>> target,
+            Supplier<Optional<String>> sidecar,
+            Runnable changed) {
         this.clock = clock;
         this.target = target;
+        this.sidecar = sidecar;
         this.changed = changed;
     }
 
@@ -45,6 +56,7 @@ final class TargetLookup {
                         .filter(name -> !HostNames.isAddress(name));
         if (!watching && host.isPresent()) {
             watching = true;
+            sidecar.get().ifPresent(HostNames::refresh);
             clock.schedule(
                     INTERVAL,
                     () ->
@@ -74,13 +86,33 @@ final class TargetLookup {
 
     /** Where PgBouncer must connect to. On any thread. */
     Target reachable(Target named) {
+        List<InetAddress> own = sidecar.get().flatMap(HostNames::last).orElse(List.of());
         return HostNames.last(named.address().host())
                 .filter(_ -> failing)
-                .map(known ->
-                        new Target(
-                                named.member(),
-                                new HostPort(
-                                        known.getFirst().getHostAddress(), named.address().port())))
+                .map(known -> nearest(known, own).getHostAddress())
+                .map(host -> new Target(named.member(), new HostPort(host, named.address().port())))
                 .orElse(named);
+    }
+
+    /**
+     * The server's address that shares the longest prefix with one of the sidecar's, or else its
+     * first. The server's container may also be in a network that the sidecar can't reach.
+     */
+    static InetAddress nearest(List<InetAddress> server, List<InetAddress> sidecar) {
+        List<InetAddress> own = sidecar.stream().filter(one -> !one.isLoopbackAddress()).toList();
+        return server.stream()
+                .max(Comparator.comparingInt(address -> sharedBits(address, own)))
+                .orElseThrow();
+    }
+
+    private static int sharedBits(InetAddress address, List<InetAddress> others) {
+        byte[] bytes = address.getAddress();
+        return others.stream()
+                .map(InetAddress::getAddress)
+                .filter(other -> other.length == bytes.length)
+                .map(other -> new BigInteger(1, other).xor(new BigInteger(1, bytes)))
+                .mapToInt(difference -> bytes.length * Byte.SIZE - difference.bitLength())
+                .max()
+                .orElse(0);
     }
 }
