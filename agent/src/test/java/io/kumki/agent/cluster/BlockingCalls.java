@@ -63,8 +63,8 @@ final class BlockingCalls {
     private BlockingCalls() {}
 
     /**
-     * The options for the agent's JVM, which then refuses to start without its class archive. With
-     * {@code -javaagent}, it would ignore that archive, and need twice the CPU time for a start.
+     * The options for the agent's JVM, which then refuses to start if it can't use its class
+     * archive. With {@code -javaagent}, it would ignore that archive, and start much more slowly.
      */
     static String options(Path record) {
         return "-agentlib:instrument=%s -Xshare:on -D%s=%s".formatted(JAR, FILE_PROPERTY, record);
