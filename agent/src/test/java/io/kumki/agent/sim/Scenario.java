@@ -75,6 +75,7 @@ record Scenario(
                                 SimFaults.Kind.ROLLING_CANCELLED,
                                 SimFaults.Kind.MACHINE_SICK,
                                 SimFaults.Kind.BUSY,
+                                SimFaults.Kind.RELOAD_LATE,
                                 SimFaults.Kind.KEY_FREED,
                                 SimFaults.Kind.SITE_FAILS,
                                 SimFaults.Kind.COPY_PROMOTED))) {
@@ -315,6 +316,13 @@ record Scenario(
             case 1 -> withFastFailover(mode, seed / 3).withMore(kind);
             default -> withSync(seed / 3).withMore(kind);
         };
+    }
+
+    /** Synchronous replication with reloads that come late: alone, or among other faults. */
+    Scenario withLateReloads(long seed) {
+        Scenario base = withSync(seed / 2);
+        SimFaults.Kind kind = SimFaults.Kind.RELOAD_LATE;
+        return seed % 2 == 0 ? base.withOnly(kind) : base.withMore(kind);
     }
 
     /** The same in sites that fail, with other settings. */

@@ -96,7 +96,9 @@ final class SimFaults {
         /** See {@link SiteFaults}. */
         SITE_FAILS,
         /** See {@link BusyServers}. Each checkpoint after a promotion is slow too. */
-        BUSY
+        BUSY,
+        /** See {@link LateReloads}. */
+        RELOAD_LATE
     }
 
     private final Cluster cluster;
@@ -107,6 +109,7 @@ final class SimFaults {
     private final SickMachines sick;
     private final SiteFaults sites;
     private final BusyServers busy;
+    private final LateReloads reloads;
     private final List<Runnable> cures = new ArrayList<>();
     private long endsAt;
     private long quietUntil;
@@ -125,6 +128,7 @@ final class SimFaults {
         this.sick = new SickMachines(cluster, chance);
         this.sites = new SiteFaults(cluster, chance);
         this.busy = new BusyServers(cluster, chance);
+        this.reloads = new LateReloads(cluster, chance);
         this.remembers =
                 cluster.scenario().has(Kind.STORE_RESTORED)
                         || cluster.scenario().has(Kind.STORE_EMPTIED);
@@ -350,6 +354,7 @@ final class SimFaults {
             case KEY_FREED -> cluster.leader().ifPresent(this::freeKeyOf);
             case STORE_EMPTIED -> emptyStore();
             case BUSY -> busy.begin().ifPresent(end -> cure(50_000, 70_000, end));
+            case RELOAD_LATE -> reloads.begin().ifPresent(end -> cure(60_000, 80_000, end));
             case MACHINE_SICK -> sick.begin().ifPresent(heal -> cure(2_000, 70_000, heal));
             case SITE_FAILS -> failSiteOf(node);
             case CLUSTER_STOPPED -> stops.stopAndStart(() -> {});

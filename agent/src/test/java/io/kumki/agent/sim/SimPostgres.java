@@ -505,6 +505,9 @@ final class SimPostgres implements PostgresServer {
                 chance.millis(5, 60),
                 () -> {
                     settingsWritten = true;
+                    if (server.refusesReloads()) {
+                        return failed("the server has refused the reload");
+                    }
                     if (target.equals(StandbyTarget.WITHOUT_CONFIRMING)) {
                         server.stopConfirming();
                         node.replication().restart();
@@ -685,7 +688,9 @@ final class SimPostgres implements PostgresServer {
                 RELOAD.toNanos(),
                 () -> {
                     server.setSyncNames(value.orElse(""));
-                    return done("");
+                    return server.syncNames().equals(value.orElse(""))
+                            ? done("")
+                            : failed("the server has refused the reload");
                 });
     }
 

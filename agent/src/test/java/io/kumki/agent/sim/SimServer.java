@@ -60,6 +60,8 @@ final class SimServer {
     private @Nullable String upstream;
     private final SortedMap<String, Lsn> slots = new TreeMap<>();
     private String syncNames = "";
+    private String writtenNames = "";
+    private boolean refusesReloads;
     private boolean gate;
     private boolean heldOff;
 
@@ -178,9 +180,34 @@ final class SimServer {
         return syncNames;
     }
 
+    /** What the next reload or start puts into force. */
+    String writtenNames() {
+        return writtenNames;
+    }
+
     void setSyncNames(String names) {
-        world.trace(() -> name() + " synchronous_standby_names = " + names);
-        syncNames = names;
+        writtenNames = names;
+        if (!refusesReloads) {
+            reload();
+        }
+    }
+
+    boolean refusesReloads() {
+        return refusesReloads;
+    }
+
+    /** The operator who corrects the files also reloads the server. */
+    void refuseReloads(boolean now) {
+        boolean corrected = refusesReloads && !now;
+        refusesReloads = now;
+        if (corrected) {
+            reload();
+        }
+    }
+
+    private void reload() {
+        world.trace(() -> name() + " synchronous_standby_names = " + writtenNames);
+        syncNames = writtenNames;
         workload.reload();
         node.commits().confirm();
     }
@@ -321,7 +348,8 @@ final class SimServer {
         primary = asPrimary;
         demoted = !asPrimary && upstream == null && !backupLabel && (demoted || !standbySignal);
         standbySignal = !asPrimary;
-        syncNames = asPrimary ? syncNames : "";
+        writtenNames = asPrimary ? writtenNames : "";
+        syncNames = writtenNames;
         workload.serverStarts();
         gate &= asPrimary;
         heldOff = gate;

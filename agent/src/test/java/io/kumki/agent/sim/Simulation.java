@@ -102,6 +102,8 @@ final class Simulation {
         SICK,
         /** Slow checkpoints, slow replay and slow crash recovery. */
         BUSY,
+        /** A checkpointer that doesn't run, and reloads that the server refuses. */
+        RELOADS,
         /** Whole sites die or are cut off, with {@code synchronous_mode: on}. */
         SITES,
         /** The same in quorum mode. */
@@ -114,6 +116,7 @@ final class Simulation {
                 case PLAIN -> drawn;
                 case SICK -> drawn.withSynchronous(SimFaults.Kind.MACHINE_SICK, seed);
                 case BUSY -> drawn.withSynchronous(SimFaults.Kind.BUSY, seed);
+                case RELOADS -> drawn.withLateReloads(seed);
                 case SITES -> SiteFaults.scenario(drawn, "on", seed);
                 case SITES_QUORUM -> SiteFaults.scenario(drawn, "quorum", seed);
                 case FAST -> drawn.withFastFailover("on", seed);
@@ -214,6 +217,7 @@ final class Simulation {
                         || mode == Mode.UNFENCED
                         || mode == Mode.SICK
                         || mode == Mode.BUSY
+                        || mode == Mode.RELOADS
                         || scenario.has(SimFaults.Kind.KEY_FREED)
                         || scenario.has(SimFaults.Kind.SITE_FAILS)
                         || mode == Mode.PITR

@@ -46,6 +46,7 @@ class SimulationTest {
         "FAST_QUORUM, 100",
         "SICK, 150",
         "BUSY, 90",
+        "RELOADS, 40",
         "SITES, 100",
         "SITES_QUORUM, 100",
         "BULK, 10",

@@ -13,6 +13,7 @@ final class Workload {
     private final SimServer server;
     private boolean commitsWait;
     private long checkpointEnd;
+    private boolean starved;
     private boolean slowReplay;
     private long recovery;
     private long redoBytes;
@@ -24,6 +25,7 @@ final class Workload {
 
     void serverStarts() {
         checkpointEnd = 0;
+        starved = false;
         reload();
     }
 
@@ -31,8 +33,16 @@ final class Workload {
         return world.now() >= checkpointEnd;
     }
 
+    /** A checkpointer that doesn't run keeps its wait event, and reads nothing. */
+    void starveCheckpointer(boolean now) {
+        world.trace(() -> server.name() + "'s checkpointer " + (now ? "doesn't run" : "runs"));
+        starved = now;
+        reload();
+        server.node().commits().confirm();
+    }
+
     void reload() {
-        if (checkpointerIdle()) {
+        if (checkpointerIdle() && !starved) {
             commitsWait = !server.syncNames().isEmpty();
         }
     }
