@@ -1,5 +1,7 @@
 package io.kumki.agent.sim;
 
+import java.util.function.UnaryOperator;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
@@ -86,6 +88,34 @@ final class BrokenRules {
         return s.iHoldKey() && s.server().silent() && s.ongoing().isEmpty()
                 ? Decision.of("broken.keeps-leadership", "it may answer again", s.memory())
                 : Rules.decide(s);
+    }
+
+    /** The checkpointer's wait event counts as evidence that it has read the setting. */
+    static Decision trustsWaitEvent(Situation s) {
+        return decideWith(
+                s,
+                sync ->
+                        sync.checkpointer() == Checkpointer.IDLE
+                                ? sync.withCheckpointer(Checkpointer.HAS_READ)
+                                : sync);
+    }
+
+    /** Only the value in force counts, whatever the files have. */
+    static Decision ignoresWrittenValue(Situation s) {
+        return decideWith(s, sync -> sync.withWritten(sync.inForce()));
+    }
+
+    private static Decision decideWith(Situation s, UnaryOperator<SyncSetting> change) {
+        if (!(s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary real)) {
+            return Rules.decide(s);
+        }
+        LocalServer.Answer seen =
+                new LocalServer.Answer.Primary(
+                        real.info().withSync(change.apply(real.info().sync())),
+                        real.timeline(),
+                        real.flushedLsn(),
+                        real.slots());
+        return Rules.decide(s.withServer(s.server().withAnswer(Optional.of(seen))));
     }
 
     /** A primary that answers counts as healthy. */

@@ -101,6 +101,18 @@ class SimulationTest {
                         "commits flow",
                         3L),
                 argumentSet(
+                        "an idle checkpointer has read the setting",
+                        Mode.RELOADS,
+                        (Function<Situation, Decision>) BrokenRules::trustsWaitEvent,
+                        "no acknowledged commit is lost",
+                        16L),
+                argumentSet(
+                        "a refused value can't come into force",
+                        Mode.RELOADS,
+                        (Function<Situation, Decision>) BrokenRules::ignoresWrittenValue,
+                        "no acknowledged commit is lost",
+                        22L),
+                argumentSet(
                         "a restart hides damaged WAL",
                         Mode.SICK,
                         (Function<Situation, Decision>) BrokenRules::restartsDamagedStandby,

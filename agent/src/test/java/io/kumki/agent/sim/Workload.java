@@ -1,5 +1,7 @@
 package io.kumki.agent.sim;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
+
 /**
  * What makes one server slow: a checkpoint, its replay, or its crash recovery. As in PostgreSQL, a
  * busy checkpointer doesn't read whether {@code synchronous_standby_names} is empty.
@@ -29,7 +31,14 @@ final class Workload {
         reload();
     }
 
-    boolean checkpointerIdle() {
+    Checkpointer checkpointer() {
+        if (!checkpointerIdle()) {
+            return Checkpointer.BUSY;
+        }
+        return starved ? Checkpointer.IDLE : Checkpointer.HAS_READ;
+    }
+
+    private boolean checkpointerIdle() {
         return world.now() >= checkpointEnd;
     }
 

@@ -261,13 +261,15 @@ public record LocalServer(
      *     backend's crash made it start them again; empty if unknown
      * @param oldestTransaction the age of the oldest open transaction of a client
      */
+    @RecordBuilder
     public record ServerInfo(
             String postmasterStartTime,
             int version,
             List<Sender> senders,
             SyncSetting sync,
             String memoryStart,
-            Optional<Duration> oldestTransaction) {
+            Optional<Duration> oldestTransaction)
+            implements LocalServerServerInfoBuilder.With {
 
         public ServerInfo {
             senders = List.copyOf(senders);
@@ -278,21 +280,39 @@ public record LocalServer(
      * {@code synchronous_standby_names}.
      *
      * @param inForce the value as a session sees it
-     * @param checkpointerIdle whether the checkpointer was waiting for work, and so has processed
-     *     earlier reloads; false if unknown
+     * @param written the value that the next reload or start would put into force; empty if the
+     *     server would refuse its files. It is checked only while a value is in force
      * @param confirmation what commits wait for
      * @param commitsWait whether one waited at that moment
      */
+    @RecordBuilder
     public record SyncSetting(
             String inForce,
-            boolean checkpointerIdle,
+            String written,
+            Checkpointer checkpointer,
             Confirmation confirmation,
-            boolean commitsWait) {
-        public static final SyncSetting NONE = new SyncSetting("", false);
+            boolean commitsWait)
+            implements LocalServerSyncSettingBuilder.With {
+        public static final SyncSetting NONE = new SyncSetting("", Checkpointer.BUSY);
 
-        /** With PostgreSQL's default for {@code synchronous_commit}. */
-        public SyncSetting(String inForce, boolean checkpointerIdle) {
-            this(inForce, checkpointerIdle, Confirmation.FLUSHED, false);
+        /** The process that makes commits wait, once it has read that the value isn't empty. */
+        public enum Checkpointer {
+            /** It writes a checkpoint at full speed, or its state is unknown. */
+            BUSY,
+            /** It seems to wait for work, but may not have run since the last reload. */
+            IDLE,
+            /** There is evidence that it has read the value in force. */
+            HAS_READ
+        }
+
+        /** As written, and with PostgreSQL's default for {@code synchronous_commit}. */
+        public SyncSetting(String inForce, Checkpointer checkpointer) {
+            this(inForce, inForce, checkpointer, Confirmation.FLUSHED, false);
+        }
+
+        /** False if any reload or restart could change the value. */
+        public boolean isAsWritten() {
+            return written.equals(inForce);
         }
     }
 

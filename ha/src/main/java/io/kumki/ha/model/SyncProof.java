@@ -12,8 +12,8 @@ import java.util.Optional;
  * observations:
  *
  * <ol>
- *   <li>The server shows the value.
- *   <li>Later it still does, the checkpointer is or was idle (so it has reloaded), and every
+ *   <li>The server shows the value, and its files have the same.
+ *   <li>Later that is still so, the checkpointer has read it, and every
  *       sender's priority fits. The end of the WAL at that moment is the baseline. Every later
  *       commit waits as required.
  *   <li>As many standbys as are demanded have everything up to the baseline: then it is settled.

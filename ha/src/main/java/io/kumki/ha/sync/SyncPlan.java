@@ -1,5 +1,7 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -113,7 +115,11 @@ public final class SyncPlan {
             return new Next(memory, Optional.empty(), Optional.of(AGAIN));
         }
         boolean inFlight = memory.sync().progress().unanswered().isPresent();
-        SyncDemand wanted = SyncChoice.wanted(s, primary);
+        SyncDemand chosen = SyncChoice.wanted(s, primary);
+        SyncDemand wanted =
+                chosen.wildcard()
+                        ? LostStandbys.kept(s, primary, chosen.kind()).orElse(chosen)
+                        : chosen;
         SyncSteps.Step step =
                 SyncSteps.next(
                         current,
@@ -142,7 +148,10 @@ public final class SyncPlan {
                                             Optional.of(SyncStandbys.setting(s, demand)))),
                             Optional.of(QUICKLY));
             case SyncSteps.Step.Settle() ->
-                    new Next(memory, Optional.empty(), Optional.of(newBaseline ? QUICKLY : AGAIN));
+                    new Next(
+                            memory,
+                            asWritten(primary, primary.info().sync().inForce()),
+                            Optional.of(newBaseline ? QUICKLY : AGAIN));
             case SyncSteps.Step.Done() ->
                     new Next(
                             memory,
@@ -180,20 +189,25 @@ public final class SyncPlan {
     }
 
     /**
-     * Explains a change that PostgreSQL delays. It begins or ceases to wait for standbys only while
-     * its checkpointer is idle.
+     * Explains a change that PostgreSQL delays. It begins or ceases to wait for standbys only when
+     * its checkpointer has read the setting.
      */
     public static Optional<String> waitForCheckpoint(Situation s) {
         if (s.synchronousMode() == SynchronousMode.OFF
-                || !(s.server().answer().orElse(null) instanceof Answer.Primary primary)
-                || primary.info().sync().checkpointerIdle()) {
+                || !(s.server().answer().orElse(null) instanceof Answer.Primary primary)) {
             return Optional.empty();
         }
-        if (primary.info().sync().inForce().isEmpty()) {
-            return Optional.of("commits wait for a lost standby until the running checkpoint ends")
-                    .filter(_ -> primary.info().sync().commitsWait());
+        SyncSetting setting = primary.info().sync();
+        String until =
+                setting.checkpointer() == Checkpointer.BUSY
+                        ? "until the running checkpoint ends"
+                        : "until PostgreSQL's checkpointer runs again";
+        if (setting.inForce().isEmpty()) {
+            return Optional.of("commits wait for a lost standby " + until)
+                    .filter(_ -> setting.commitsWait());
         }
-        return Optional.of("commits may not wait for a standby until the running checkpoint ends")
+        return Optional.of("commits may not wait for a standby " + until)
+                .filter(_ -> setting.checkpointer() != Checkpointer.HAS_READ)
                 .filter(_ -> s.cluster().sync().standbys().isEmpty())
                 .filter(_ ->
                         s.memory()
@@ -253,10 +267,11 @@ public final class SyncPlan {
 
     /**
      * Rewrites a value that only parses the same. With {@code 2 (a)}, commits would wait
-     * indefinitely for a second standby.
+     * indefinitely for a second standby. It also rewrites files that have another value, which any
+     * reload or restart would put into force.
      */
     private static Optional<Action> asWritten(Answer.Primary primary, String wanted) {
-        return primary.info().sync().inForce().equals(wanted)
+        return primary.info().sync().inForce().equals(wanted) && primary.info().sync().isAsWritten()
                 ? Optional.empty()
                 : Optional.of(new Action.SetSyncNames(Optional.of(wanted)));
     }

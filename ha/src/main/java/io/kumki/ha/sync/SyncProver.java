@@ -1,5 +1,7 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
+import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.SyncProof;
@@ -11,15 +13,20 @@ final class SyncProver {
     private SyncProver() {}
 
     static SyncProof look(Optional<SyncProof> before, SyncDemand demand, Answer.Primary primary) {
-        String inForce = primary.info().sync().inForce();
+        SyncSetting setting = primary.info().sync();
+        String inForce = setting.inForce();
         String server = primary.info().postmasterStartTime();
         SyncProof last = before.orElse(null);
-        if (last == null || !last.inForce().equals(inForce) || !last.server().equals(server)) {
+        if (last == null
+                || !last.inForce().equals(inForce)
+                || !last.server().equals(server)
+                || !setting.isAsWritten()) {
             boolean carried =
                     last != null
                             && last.server().equals(server)
                             && last.checkpointerKnows()
-                            && !inForce.isEmpty();
+                            && !inForce.isEmpty()
+                            && !setting.written().isEmpty();
             return new SyncProof(inForce, server, carried, Optional.empty(), false);
         }
         if (last.settled()) {
@@ -28,7 +35,7 @@ final class SyncProver {
         Optional<Lsn> baseline = last.baseline();
         boolean known =
                 last.checkpointerKnows()
-                        || !inForce.isEmpty() && primary.info().sync().checkpointerIdle();
+                        || !inForce.isEmpty() && setting.checkpointer() == Checkpointer.HAS_READ;
         boolean everywhere = known && SyncStandbys.knownToSenders(demand, primary);
         if (baseline.isEmpty() && everywhere) {
             baseline = Optional.of(primary.flushedLsn());

@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import java.util.Map;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Lsn;
@@ -93,7 +94,7 @@ public final class SyncStandbys {
     /**
      * The connections that could confirm commits under a member's name without being that member.
      */
-    private static List<Sender> doubtful(Situation s, Answer.Primary primary, MemberName name) {
+    static List<Sender> doubtful(Situation s, Answer.Primary primary, MemberName name) {
         Member member = s.cluster().members().getOrDefault(name, Member.nameOnly(name));
         List<Sender> receiving = named(primary, name).stream().filter(Sender::sendsWal).toList();
         List<Sender> others =
@@ -101,27 +102,35 @@ public final class SyncStandbys {
         return receiving.size() - others.size() > 1 ? receiving : others;
     }
 
+    /** Whether its tags and its site let this member confirm commits. */
+    static boolean mayConfirm(Situation s, Member member) {
+        return !same(member.name(), s.me().value())
+                && !member.tags().nosync()
+                && SiteChoice.of(s).stream().allMatch(sites -> sites.allows(member.site()));
+    }
+
     private static List<MemberName> otherMembers(Situation s) {
-        List<MemberName> names = new ArrayList<>(s.cluster().members().keySet());
+        Map<MemberName, Member> members = s.cluster().members();
+        List<MemberName> names = new ArrayList<>(members.keySet());
         if (s.server().answer().orElse(null) instanceof Answer.Primary primary) {
-            primary.info()
-                    .senders()
-                    .forEach(sender -> knownStandby(s, primary, sender).ifPresent(names::add));
+            primary.info().senders().forEach(sender -> listed(primary, sender).ifPresent(names::add));
             names.removeIf(name -> !doubtful(s, primary, name).isEmpty());
         }
-        names.removeIf(name -> same(name, s.me().value()));
-        SiteChoice.of(s)
-                .ifPresent(
-                        sites -> names.removeIf(name -> !sites.allows(s.cluster().siteOf(name))));
+        names.removeIf(name ->
+                !mayConfirm(
+                        s,
+                        members.values().stream()
+                                .filter(member -> same(member.name(), name.value()))
+                                .findFirst()
+                                .orElse(Member.nameOnly(name))));
         return names;
     }
 
     /**
-     * A standby whose agent is down has no member key. It counts if it is listed already, or uses
-     * its retained slot.
+     * A standby whose agent is down has no member key, so its tags are unknown. It counts only if
+     * it is listed already.
      */
-    private static Optional<MemberName> knownStandby(
-            Situation s, Answer.Primary primary, Sender sender) {
+    private static Optional<MemberName> listed(Answer.Primary primary, Sender sender) {
         String slot = sender.slotName();
         boolean logical =
                 primary.slots().stream().anyMatch(one -> one.logical() && one.name().equals(slot));
@@ -130,13 +139,8 @@ public final class SyncStandbys {
                 || sender.applicationName().contains("/")) {
             return Optional.empty();
         }
-        MemberName name = new MemberName(sender.applicationName());
-        boolean retained =
-                SlotNames.of(name).equals(slot)
-                        && s.cluster().status().retainSlots().contains(slot);
-        return retained || SyncDemand.lists(primary.info().sync().inForce(), name)
-                ? Optional.of(name)
-                : Optional.empty();
+        return Optional.of(new MemberName(sender.applicationName()))
+                .filter(name -> SyncDemand.lists(primary.info().sync().inForce(), name));
     }
 
     /** The members that stream from here, may be synchronous, and don't lag too much. */

@@ -1,5 +1,6 @@
 package io.kumki.ha.keys;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static io.kumki.ha.Situations.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
@@ -105,7 +106,7 @@ class ConfigUpgradeTest {
                         usual.postmasterStartTime(),
                         usual.version(),
                         List.of(),
-                        new SyncSetting(names, true),
+                        new SyncSetting(names, Checkpointer.HAS_READ),
                         "",
                         Optional.empty()),
                 2,

@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.Lsn;
@@ -216,7 +217,7 @@ class BusyPrimaryTest {
                         "started",
                         150004,
                         List.of(senders),
-                        new LocalServer.SyncSetting(names, checkpointerIdle),
+                        new LocalServer.SyncSetting(names, checkpointerIdle ? Checkpointer.HAS_READ : Checkpointer.BUSY),
                         "",
                         Optional.empty()),
                 9,

@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static io.kumki.ha.sync.SyncStandbysTest.primary;
 import static io.kumki.ha.sync.SyncStandbysTest.sender;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -145,7 +146,7 @@ class SiteChoiceTest {
                                 150004,
                                 idle.info().senders(),
                                 new LocalServer.SyncSetting(
-                                        "n2", true, idle.info().sync().confirmation(), false),
+                                        "n2", "n2", Checkpointer.HAS_READ, idle.info().sync().confirmation(), false),
                                 "",
                                 Optional.empty()),
                         idle.timeline(),

@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static io.kumki.ha.Situations.leader;
 import static io.kumki.ha.Situations.standby;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -231,7 +232,7 @@ class StrictGateTest {
                         info.postmasterStartTime(),
                         info.version(),
                         senders,
-                        new SyncSetting(demand, true),
+                        new SyncSetting(demand, Checkpointer.HAS_READ),
                         "",
                         Optional.empty()),
                 2,

@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.ClusterStatus;
@@ -51,7 +52,7 @@ class StrictNamesTest {
                         "",
                         Situations.INFO.version(),
                         Situations.INFO.senders(),
-                        new LocalServer.SyncSetting(inForce, true),
+                        new LocalServer.SyncSetting(inForce, Checkpointer.HAS_READ),
                         "",
                         Optional.empty());
         var primary = new LocalServer.Answer.Primary(info, 2, Situations.POSITION, List.of());
@@ -94,7 +95,7 @@ class StrictNamesTest {
                         "",
                         Situations.INFO.version(),
                         List.of(senders),
-                        new LocalServer.SyncSetting(inForce, true),
+                        new LocalServer.SyncSetting(inForce, Checkpointer.HAS_READ),
                         "",
                         Optional.empty());
         return new LocalServer.Answer.Primary(info, 2, Situations.POSITION, List.of());

@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -170,7 +171,7 @@ class SyncSafetyTest {
                         info.postmasterStartTime(),
                         info.version(),
                         info.senders(),
-                        new LocalServer.SyncSetting(info.sync().inForce(), true),
+                        new LocalServer.SyncSetting(info.sync().inForce(), Checkpointer.HAS_READ),
                         "",
                         Optional.empty()),
                 primary.timeline(),

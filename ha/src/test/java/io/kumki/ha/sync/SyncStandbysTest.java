@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
@@ -292,7 +293,7 @@ class SyncStandbysTest {
 
         Looks(String mode, Confirmation confirmation, String inForce) {
             leader = Situations.leader().set("synchronous_mode", mode);
-            setting = new LocalServer.SyncSetting(inForce, false, confirmation, false);
+            setting = new LocalServer.SyncSetting(inForce, Checkpointer.BUSY).withConfirmation(confirmation);
         }
 
         String wanted(int second, long standbyAt, long primaryAt) {
@@ -421,7 +422,7 @@ class SyncStandbysTest {
                         "2026-01-01 00:00:00.000000+00:00",
                         150004,
                         rows,
-                        new LocalServer.SyncSetting("", false, confirmation, commitsWait),
+                        new LocalServer.SyncSetting("", "", Checkpointer.BUSY, confirmation, commitsWait),
                         "",
                         Optional.empty()),
                 2,

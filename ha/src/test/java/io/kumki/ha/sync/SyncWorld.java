@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
@@ -389,7 +390,7 @@ final class SyncWorld {
                         started,
                         150004,
                         senders,
-                        new LocalServer.SyncSetting(names, checkpointerKnows.equals(names)),
+                        new LocalServer.SyncSetting(names, checkpointerKnows.equals(names) ? Checkpointer.HAS_READ : Checkpointer.IDLE),
                         "",
                         Optional.empty());
         return s.answers(new Answer.Primary(info, 2, new Lsn(end), List.of()))

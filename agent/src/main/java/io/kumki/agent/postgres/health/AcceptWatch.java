@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.health;
 
+import java.util.OptionalLong;
+import java.util.Optional;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.LocalAddress;
@@ -39,6 +41,9 @@ final class AcceptWatch {
     private @Nullable Probe probe;
     private String wakeUpsBefore = "";
 
+    /** When the last connection began that the server took. */
+    private volatile OptionalLong takenNanos = OptionalLong.empty();
+
     AcceptWatch(ServerSetup installation) {
         this.installation = installation;
     }
@@ -55,25 +60,38 @@ final class AcceptWatch {
                                     "can't check whether the server accepts connections; trying again"));
         }
         if (probe.connections().isDue(INTERVAL)) {
-            wakeUpsBefore = wakeUps(server);
-            probe.connections().startSoon(() -> knock(installation));
+            start(probe);
         }
-        return probe.connections().hasRunFor(PATIENCE) && wakeUps(server).equals(wakeUpsBefore);
+        return probe.connections().hasRunFor(PATIENCE)
+                && ProcessStatus.wakeUps(server.pid()).equals(wakeUpsBefore);
     }
 
-    private static String wakeUps(ProcessIdentity server) {
-        return KernelFile.read(Path.of("/proc/" + server.pid() + "/status"))
-                .lines()
-                .filter(line -> line.startsWith("voluntary_ctxt_switches"))
-                .findFirst()
-                .orElse("");
+    /**
+     * Whether the postmaster has taken a connection that began after this time. If not, it gets
+     * one. Doesn't block.
+     */
+    synchronized boolean hasReactedSince(long nanos) {
+        boolean reacted = takenNanos.stream().anyMatch(began -> began - nanos > 0);
+        if (!reacted && probe != null && probe.connections().isDue(Duration.ZERO)) {
+            start(probe);
+        }
+        return reacted;
+    }
+
+    private void start(Probe next) {
+        wakeUpsBefore = ProcessStatus.wakeUps(next.server().pid());
+        next.connections()
+                .startSoon(() -> {
+                    long began = System.nanoTime();
+                    knock(installation).ifPresent(_ -> takenNanos = OptionalLong.of(began));
+                });
     }
 
     /**
      * Returns when the server reacts or ends, with what it said. Only a postmaster that can't start
-     * a process says anything.
+     * a process says anything. Empty if the connection failed.
      */
-    static String knock(ServerSetup installation) {
+    static Optional<String> knock(ServerSetup installation) {
         LocalAddress at = LocalAddress.ofSuperuser(installation.config());
         try (SocketChannel channel =
                 SocketChannel.open(
@@ -85,15 +103,15 @@ final class AcceptWatch {
             ByteBuffer said = ByteBuffer.allocate(LONGEST_ERROR);
             channel.read(said);
             // the error has the first protocol's form: "E", the text, and a zero
-            return said.position() > 1 && said.get(0) == 'E'
+            return Optional.of(said.position() > 1 && said.get(0) == 'E'
                     ? new String(said.array(), 1, said.position() - 1, StandardCharsets.UTF_8)
                             .trim()
-                    : "";
+                    : "");
         } catch (IOException e) {
             LOG.atDebug()
                     .addKeyValue("error", e.toString())
                     .log("the server refused a test connection");
-            return "";
+            return Optional.empty();
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.health;
 
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.agent.postgres.files.SlotMarkFile;
 import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.sql.ConnInfo;
@@ -68,6 +69,10 @@ public final class MonitoringQuery {
     /** The clients' sessions that are in a transaction, without the agents' own. */
     public static final String OPEN_TRANSACTIONS = "FROM pg_stat_activity WHERE " + IN_TRANSACTION;
 
+    /** The checkpointer reads the configuration before each of these waits. */
+    static final String WAITS_FOR_WORK =
+            "wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay')";
+
     private static final String LOCK_NOT_AVAILABLE = "55P03";
 
     private final String sql;
@@ -102,9 +107,10 @@ public final class MonitoringQuery {
                   CASE WHEN r.recovery THEN current_setting('primary_conninfo') END AS set_conninfo,
                   CASE WHEN r.recovery THEN current_setting('primary_slot_name') END AS set_slot,
                   current_setting('synchronous_standby_names') AS sync_names,
+                  to_char(pg_conf_load_time(), %1$s) AS loaded,
                   current_setting('archive_mode') <> 'off' AS archives,
                   CASE WHEN NOT r.recovery THEN
-                    (SELECT wait_event IN ('CheckpointerMain', 'CheckpointWriteDelay') FROM activity
+                    (SELECT %7$s FROM activity
                      WHERE backend_type = 'checkpointer') END AS checkpointer_idle,
                   CASE WHEN NOT r.recovery THEN
                     EXISTS (SELECT FROM activity WHERE wait_event = 'SyncRep') END AS commits_wait,
@@ -139,7 +145,8 @@ public final class MonitoringQuery {
                                 wal + sync,
                                 synced,
                                 IN_TRANSACTION,
-                                SlotMarkFile.SQL);
+                                SlotMarkFile.SQL,
+ WAITS_FOR_WORK);
     }
 
     /**
@@ -151,6 +158,7 @@ public final class MonitoringQuery {
      * @param clockAhead how far this machine's clock is ahead of the sender's; empty if unknown
      * @param watchedPid a primary's checkpointer, or a WAL receiver that streams; 0 without one
      * @param archives false if {@code archive_mode} is off
+     * @param loadTime when the agent's session last read the configuration files
      */
     public record Reading(
             Answer answer,
@@ -159,7 +167,8 @@ public final class MonitoringQuery {
             Optional<String> receiverConninfo,
             Optional<Duration> clockAhead,
             long watchedPid,
-            boolean archives) {
+            boolean archives,
+ String loadTime) {
 
         /** A copy with another answer. */
         Reading with(Answer other) {
@@ -170,7 +179,7 @@ public final class MonitoringQuery {
                     receiverConninfo,
                     clockAhead,
                     watchedPid,
-                    archives);
+                    archives, loadTime);
         }
     }
 
@@ -214,7 +223,8 @@ public final class MonitoringQuery {
                         senders(row.getString("senders")),
                         new SyncSetting(
                                 text(row, "sync_names"),
-                                row.getBoolean("checkpointer_idle"),
+                                text(row, "sync_names"),
+                                row.getBoolean("checkpointer_idle") ? Checkpointer.IDLE : Checkpointer.BUSY,
                                 confirmation,
                                 row.getBoolean("commits_wait")),
                         text(row, "memory_start"),
@@ -229,7 +239,7 @@ public final class MonitoringQuery {
                     Optional.empty(),
                     Optional.empty(),
                     row.getLong("watched_pid"),
-                    row.getBoolean("archives"));
+                    row.getBoolean("archives"), text(row, "loaded"));
         }
         Optional<String> receiverConninfo = Optional.ofNullable(row.getString("receiver_conninfo"));
         int receiverTimeline = row.getInt("receiver_timeline");
@@ -254,7 +264,7 @@ public final class MonitoringQuery {
                 receiverConninfo,
                 clockAhead(row),
                 row.getLong("watched_pid"),
-                row.getBoolean("archives"));
+                row.getBoolean("archives"), text(row, "loaded"));
     }
 
     private static Optional<Duration> clockAhead(ResultSet row) throws SQLException {

@@ -78,7 +78,7 @@ final class NewSessionCheck {
                     e instanceof PSQLException own ? own.getServerErrorMessage() : null;
             String said =
                     error == null
-                            ? AcceptWatch.knock(installation)
+                            ? AcceptWatch.knock(installation).orElse("")
                             : String.valueOf(error.getMessage());
             Optional<Stall.Cause> cause =
                     error == null

@@ -76,6 +76,7 @@ public final class ServerObserver {
     private final ClockWatch clocks = new ClockWatch();
     private final ReplayedTimeline replayed;
     private final AcceptWatch accepts;
+    private final ReloadEvidence reloads;
 
     public ServerObserver(
             ServerSetup installation,
@@ -95,6 +96,7 @@ public final class ServerObserver {
         this.marker = marker;
         this.pendingRestart = pendingRestart;
         this.accepts = new AcceptWatch(installation);
+        this.reloads = new ReloadEvidence(installation, heartbeat, accepts);
         this.replayed = new ReplayedTimeline(installation);
     }
 
@@ -245,12 +247,20 @@ public final class ServerObserver {
         MonitoringQuery.Reading reading =
                 heartbeat.ask(
                         postmaster, WAIT, connection -> monitoring.read(connection, timeline));
-        if (!(reading.answer() instanceof Answer.Standby standby)) {
-            return reading;
-        }
-        Answer.Standby corrected = replayed.corrected(postmaster, standby);
-        received.set(new Received(postmaster, corrected.timeline()));
-        return reading.with(corrected);
+        return switch (reading.answer()) {
+            case Answer.Primary(var info, int line, var flushed, var slots) ->
+                    reading.with(
+                            new Answer.Primary(
+                                    info.withSync(reloads.examine(postmaster, reading)),
+                                    line,
+                                    flushed,
+                                    slots));
+            case Answer.Standby standby -> {
+                Answer.Standby corrected = replayed.corrected(postmaster, standby);
+                received.set(new Received(postmaster, corrected.timeline()));
+                yield reading.with(corrected);
+            }
+        };
     }
 
     /**

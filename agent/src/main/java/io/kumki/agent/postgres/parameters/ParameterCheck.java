@@ -83,6 +83,8 @@ public final class ParameterCheck {
                                     "-C",
                                     "max_connections",
                                     "-c",
+                                    "lc_messages=C",
+                                    "-c",
                                     "config_file=" + file,
                                     "-c",
                                     "data_directory="

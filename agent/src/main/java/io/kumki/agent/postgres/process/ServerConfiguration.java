@@ -51,21 +51,13 @@ public final class ServerConfiguration {
     /** A change of leader observes the server many times in a row. */
     private static final Duration BETWEEN_LOOKS = Duration.ofMillis(500);
 
-    /**
-     * A rule that was read has a type, also if the server remarks that it can't match. The error of
-     * any other rule quotes a part of it, which no client of the REST API may see.
-     */
-    private static final String WRONG_RULES =
-            "SELECT pg_catalog.concat('line ', line_number, ' of the file', CASE WHEN type IS NULL"
-                    + " THEN ' is invalid, and pg_hba_file_rules says why' ELSE ': ' || error END), type"
-                    + " FROM pg_catalog.pg_hba_file_rules WHERE error IS NOT NULL"
-                    + " ORDER BY type IS NOT NULL, line_number LIMIT 20";
-
     private final ServerSetup installation;
     private final ServerProcess process;
     private final ConfigFiles files;
     private final Heartbeat heartbeat;
     private final Runnable onReload;
+    private final Reloads reloads;
+    private final AccessRuleWatch accessRules;
     private final AtomicReference<SortedMap<String, ParameterChange>> pending =
             new AtomicReference<>(Collections.emptySortedMap());
     private final OverriddenParameters overridden = new OverriddenParameters();
@@ -75,9 +67,6 @@ public final class ServerConfiguration {
     private String lookedAt = "";
 
     private volatile boolean promoting;
-
-    /** Why the server refused {@code pg_hba.conf} at the last check. */
-    private volatile Optional<String> refusedRule = Optional.empty();
 
     private volatile Deadline nextLook = Deadline.in(Duration.ZERO);
 
@@ -95,6 +84,8 @@ public final class ServerConfiguration {
         this.files = files;
         this.heartbeat = heartbeat;
         this.onReload = onReload;
+        this.reloads = new Reloads(installation, process, files, heartbeat);
+        this.accessRules = new AccessRuleWatch(installation, process, files, heartbeat);
     }
 
     /**
@@ -112,9 +103,12 @@ public final class ServerConfiguration {
         try {
             nextLook = Deadline.in(BETWEEN_LOOKS);
             followRole();
-            String loaded = loadTime(server.get());
-            if (!loaded.isEmpty() && !loaded.equals(lookedAt) && computePending(server.get())) {
-                lookAtAccessRules(server.get());
+            String loaded = reloads.loadTime(server.get());
+            boolean reloaded = !loaded.isEmpty() && !loaded.equals(lookedAt);
+            if (reloads.check(server.get(), reloaded) || reloaded && reloads.refusedFileChanged()) {
+                write(true);
+            } else if (reloaded && computePending(server.get())) {
+                accessRules.look(server.get());
                 lookAtOverrides(server.get());
                 lookedAt = loaded;
             }
@@ -158,10 +152,10 @@ public final class ServerConfiguration {
         }
         synchronized (this) { // a look at the role may be under way
             installation.enter(ServerRole.PRIMARY);
-            refusedRule = Optional.empty();
+            accessRules.forget();
             write(true);
         }
-        return refusedRule
+        return accessRules.refusedRule()
                 .filter(_ -> !installation.foreignRules().isEmpty())
                 .map(rule ->
                         new OperationResult.Failed(
@@ -209,6 +203,11 @@ public final class ServerConfiguration {
         write(true);
     }
 
+    /** For files that the caller has written. Returns whether the server could be signalled. */
+    public boolean signalReload(ProcessIdentity server) throws IOException {
+        return reloads.signal(server);
+    }
+
     /** Only signals the server, so files that were edited in maintenance mode stay as they are. */
     public synchronized void renewCertificates() {
         if (process.postmaster().filter(server -> process.signal(server, Signal.HUP)).isPresent()) {
@@ -228,7 +227,7 @@ public final class ServerConfiguration {
         Optional<ProcessIdentity> server = process.postmaster();
         boolean changed = files.write(installation.parameters(), new Role.Unchanged());
         if (server.isPresent() && (changed || names.isPresent())) {
-            if (!process.signal(server.get(), Signal.HUP)) {
+            if (!reloads.signal(server.get())) {
                 return new OperationResult.Failed("the server can't be signalled to reload");
             }
             if (changed) {
@@ -241,7 +240,7 @@ public final class ServerConfiguration {
                             + ConfigFiles.SYNC_NAMES
                             + " = "
                             + names.get()
-                            + "; is it set on its command line?");
+                            + "; is it set on its command line, or does its log show a refused reload?");
         }
         if (server.isPresent()
                 && changed
@@ -354,19 +353,13 @@ public final class ServerConfiguration {
         if (server.isEmpty()) {
             return;
         }
-        boolean accepting = process.accepting();
-        String loaded = accepting ? loadTime(server.get()) : "";
-        boolean told = (changed || always) && process.signal(server.get(), Signal.HUP);
-        if (told) {
+        if ((changed || always) && reloads.signalAndWait(server.get())) {
             LOG.atInfo().addKeyValue("operation", "reload").log("server told to reload");
             onReload.run();
         }
-        if (accepting) {
-            if (told) {
-                awaitReload(server.get(), loaded);
-            }
+        if (process.accepting()) {
             computePending(server.get());
-            lookAtAccessRules(server.get());
+            accessRules.look(server.get());
             lookAtOverrides(server.get());
         }
     }
@@ -391,90 +384,16 @@ public final class ServerConfiguration {
         }
     }
 
-    /** A running server keeps its previous rules. Only a start fails on invalid ones. */
-    private void lookAtAccessRules(ProcessIdentity server) {
-        try {
-            List<String> problems = new ArrayList<>();
-            // without a role, the data may still be another cluster's
-            if (!installation.role().is(ServerRole.NONE)) {
-                new LocalTrust(installation.config(), files)
-                        .guard(heartbeat, server, () -> process.signal(server, Signal.HUP))
-                        .ifPresent(problems::add);
-            }
-            List<List<Optional<String>>> wrong =
-                    heartbeat.ask(
-                            server, WAIT, connection -> Sql.textRows(connection, WRONG_RULES));
-            problems.addAll(accessProblems(wrong));
-            installation.accessProblems(problems);
-            refusedRule = isLoadable(wrong) ? Optional.empty() : wrong.getFirst().getFirst();
-            if (isLoadable(wrong)
-                    && !files.clientsHeldOff()
-                    && !BootstrapAccess.runs(installation.dataDir())) {
-                // a fallback must not bring back a rule that the server has dropped since its start
-                ConfigBackups.updateAccessRules(installation.config());
-            }
-        } catch (IOException e) {
-            LOG.atWarn()
-                    .addKeyValue("error", e.toString())
-                    .log(
-                            "can't update pg_hba.conf.backup, so a start with broken rules would fall back to older ones");
-        } catch (SQLException e) {
-            LOG.atDebug()
-                    .addKeyValue("error", e.getMessage())
-                    .log("can't read the server's view of pg_hba.conf");
-        }
-    }
-
-    /** One rule that can't be read keeps the whole file from being loaded. */
-    private static boolean isLoadable(List<List<Optional<String>>> wrongRules) {
-        return wrongRules.stream().noneMatch(row -> row.get(1).isEmpty());
-    }
-
-    static List<String> accessProblems(List<List<Optional<String>>> wrongRules) {
-        boolean loaded = isLoadable(wrongRules);
-        String loadedAnyway = "; this rule can't match, all others are in force";
-        return wrongRules.stream()
-                .map(row ->
-                        "pg_hba: "
-                                + row.getFirst().orElse("")
-                                + (loaded
-                                        ? loadedAnyway
-                                        : "; the rules before stay in force until it is corrected"))
-                .toList();
-    }
-
-    /** When our session last read the files; empty if it can't be asked. */
-    private String loadTime(ProcessIdentity server) {
-        try {
-            return heartbeat.ask(
-                    server,
-                    WAIT,
-                    connection ->
-                            Sql.value(connection, "SELECT pg_catalog.pg_conf_load_time()::text")
-                                    .orElse(""));
-        } catch (SQLException e) {
-            // the server is starting, stopping or slow, so there is nothing to compare
-            return "";
-        }
-    }
-
-    /** The signal needs time to pass through the postmaster to the agent's session. */
-    private void awaitReload(ProcessIdentity server, String before) {
-        try {
-            Deadline.in(WAIT).await(STEP, () -> !loadTime(server).equals(before));
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
     private boolean computePending(ProcessIdentity server) {
         SortedMap<String, String> wanted = installation.parameters();
         try {
-            pending.set(
+            SortedMap<String, ParameterChange> changes =
                     heartbeat.ask(
                             server,
                             WAIT,
-                            connection -> PendingRestart.compute(connection, wanted, this::next)));
+                            connection -> PendingRestart.compute(connection, wanted, this::next));
+            changes.putAll(reloads.waitingForRestart());
+            pending.set(changes);
             return true;
         } catch (SQLException e) {
             LOG.atWarn()

@@ -127,15 +127,26 @@ public final class ConfigFiles {
         }
     }
 
-    /** Overrides the content of {@code pg_hba.conf} until the next write. */
-    public void writeAccessRules(String content) throws IOException {
+    /** An edit of the files that depends on their present content. */
+    @FunctionalInterface
+    public interface Edit {
+        void run() throws IOException;
+    }
+
+    /** No other thread of the agent writes the files meanwhile. */
+    public void whileUnchanged(Edit edit) throws IOException {
         lock.lock();
         try {
-            Path file = installation.inConfigDir("pg_hba.conf");
-            AtomicFiles.replace(file, content, installation.access(file));
+            edit.run();
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Overrides the content of {@code pg_hba.conf} until the next write. */
+    public void writeAccessRules(String content) throws IOException {
+        Path file = installation.inConfigDir("pg_hba.conf");
+        whileUnchanged(() -> AtomicFiles.replace(file, content, installation.access(file)));
     }
 
     /**

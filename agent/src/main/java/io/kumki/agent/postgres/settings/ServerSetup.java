@@ -45,6 +45,8 @@ public final class ServerSetup {
 
     private final AtomicReference<List<String>> accessProblems = new AtomicReference<>(List.of());
 
+    private final AtomicReference<List<String>> refusedLines = new AtomicReference<>(List.of());
+
     private final AtomicReference<ServerRole> role = new AtomicReference<>(ServerRole.NONE);
     private volatile Map<String, String> overrides = Map.of();
 
@@ -164,6 +166,7 @@ public final class ServerSetup {
      */
     public List<String> parameterProblems() {
         List<String> problems = new ArrayList<>(accessProblems.get());
+        problems.addAll(refusedLines.get());
         Checked known = checked.get();
         if (known != null) {
             problems.addAll(known.problems);
@@ -198,13 +201,20 @@ public final class ServerSetup {
      * What is wrong with the access rules, as the server sees their file now; one sentence each.
      */
     public void accessProblems(List<String> found) {
-        List<String> before = accessProblems.getAndSet(List.copyOf(found));
+        replace(accessProblems, found, "access rules are not as configured");
+    }
+
+    /** The lines of its configuration that the server refuses; one sentence each. */
+    public void refusedLines(List<String> found) {
+        replace(refusedLines, found, "the server refuses a line of its configuration");
+    }
+
+    /** Logs each new problem. */
+    private static void replace(AtomicReference<List<String>> known, List<String> found, String message) {
+        List<String> before = known.getAndSet(List.copyOf(found));
         found.stream()
                 .filter(problem -> !before.contains(problem))
-                .forEach(problem ->
-                        LOG.atWarn()
-                                .addKeyValue("reason", problem)
-                                .log("access rules are not as configured"));
+                .forEach(problem -> LOG.atWarn().addKeyValue("reason", problem).log(message));
     }
 
     /**

@@ -1,0 +1,196 @@
+package io.kumki.agent.postgres.process;
+
+import io.kumki.agent.postgres.files.ProcessIdentity;
+import io.kumki.agent.postgres.process.ServerProcess.Signal;
+import io.kumki.agent.postgres.settings.ConfigFiles;
+import io.kumki.agent.postgres.settings.RefusedLines;
+import io.kumki.agent.postgres.settings.RefusedLines.Line;
+import io.kumki.agent.postgres.settings.ServerSetup;
+import io.kumki.agent.time.Deadline;
+import io.kumki.common.sql.Sql;
+import io.kumki.dcs.cluster.ConfigMask;
+import io.kumki.dcs.cluster.ParameterChange;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reloads the server after the agent has written its files. It first asks whether the server would
+ * accept them, leaves out the {@link RefusedLines}, and reports those. Thread-safe; calls block.
+ */
+final class Reloads {
+    private static final Logger LOG = LoggerFactory.getLogger(Reloads.class);
+
+    private static final Duration WAIT = Duration.ofSeconds(2);
+    private static final Duration STEP = Duration.ofMillis(10);
+
+    /** An edit of the files, and a reload that the server refuses, leave no trace in a session. */
+    private static final Duration BETWEEN_CHECKS = Duration.ofSeconds(30);
+
+    /** The server reports a syntax error, then the next one, and only then unknown names. */
+    private static final int MOST_ROUNDS = 4;
+
+    /**
+     * @param modified when the line's file was changed, as the agent found it
+     */
+    private record LeftOut(ProcessIdentity server, Line line, long modified) {}
+
+    private final ServerSetup installation;
+    private final ServerProcess process;
+    private final ConfigFiles files;
+    private final Heartbeat heartbeat;
+    private volatile List<LeftOut> leftOut = List.of();
+    private volatile Deadline nextCheck = Deadline.in(Duration.ZERO);
+
+    /** The server couldn't be asked before the last signal, so it may have refused that reload. */
+    private volatile boolean unchecked;
+
+    Reloads(
+            ServerSetup installation,
+            ServerProcess process,
+            ConfigFiles files,
+            Heartbeat heartbeat) {
+        this.installation = installation;
+        this.process = process;
+        this.files = files;
+        this.heartbeat = heartbeat;
+    }
+
+    /** Returns whether the server could be signalled. */
+    boolean signal(ProcessIdentity server) throws IOException {
+        unchecked = true;
+        if (process.accepting()) {
+            files.whileUnchanged(() -> leaveOutRefused(server));
+        }
+        return process.signal(server, Signal.HUP);
+    }
+
+    /** Like {@link #signal}, and waits until the agent's own session has read the files. */
+    boolean signalAndWait(ProcessIdentity server) throws IOException {
+        String before = process.accepting() ? loadTime(server) : "";
+        boolean told = signal(server);
+        try {
+            if (told
+                    && !before.isEmpty()
+                    && !Deadline.in(WAIT).await(STEP, () -> !loadTime(server).equals(before))) {
+                unchecked = true;
+                LOG.atWarn().log("the server hasn't confirmed the reload yet; checking again");
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        return told;
+    }
+
+    private void leaveOutRefused(ProcessIdentity server) throws IOException {
+        List<LeftOut> found = new ArrayList<>();
+        try {
+            for (int round = 0; round < MOST_ROUNDS; round++) {
+                RefusedLines refused = heartbeat.ask(server, WAIT, RefusedLines::find);
+                if (refused.lines().isEmpty()) {
+                    break;
+                }
+                refused.lines().forEach(line -> found.add(new LeftOut(server, line, modified(line))));
+                refused.leaveOut(installation);
+            }
+            unchecked = false;
+        } catch (SQLException e) {
+            notAsked(e);
+        }
+        leftOut = List.copyOf(found);
+        report(List.of());
+    }
+
+    /**
+     * Reports lines that the server would refuse, from time to time.
+     *
+     * @param reloaded whether the server has read its files since the last call
+     * @return whether the server has refused the agent's last reload, which must be repeated
+     */
+    boolean check(ProcessIdentity server, boolean reloaded) throws IOException {
+        boolean sameServer = leftOut.stream().allMatch(one -> one.server.equals(server));
+        if (!unchecked && !reloaded && sameServer && !nextCheck.passed()) {
+            return false;
+        }
+        // a start reads the files as the operator has them
+        leftOut = leftOut.stream().filter(one -> one.server.equals(server)).toList();
+        try {
+            List<Line> refused = heartbeat.ask(server, WAIT, RefusedLines::find).lines();
+            nextCheck = Deadline.in(BETWEEN_CHECKS);
+            report(refused);
+            boolean repeats = unchecked && !refused.isEmpty();
+            unchecked = false;
+            return repeats;
+        } catch (SQLException e) {
+            notAsked(e);
+            return false;
+        }
+    }
+
+    /** Whether the operator has edited a file that the server doesn't read at present. */
+    boolean refusedFileChanged() {
+        return leftOut.stream()
+                .filter(one -> isOperators(one.line))
+                .anyMatch(one -> modified(one.line) != one.modified);
+    }
+
+    /** The parameters that only the installed programs know. */
+    SortedMap<String, ParameterChange> waitingForRestart() {
+        SortedMap<String, ParameterChange> waiting = new TreeMap<>();
+        leftOut.stream()
+                .map(LeftOut::line)
+                .filter(Line::waitsForRestart)
+                .forEach(line ->
+                        waiting.put(
+                                line.name(),
+                                new ParameterChange(
+                                        "", ConfigMask.parameter(line.name(), line.value()))));
+        return waiting;
+    }
+
+    /** When the agent's session last read the files; empty if it can't be asked. */
+    String loadTime(ProcessIdentity server) {
+        try {
+            return heartbeat.ask(
+                    server,
+                    WAIT,
+                    connection -> Sql.value(connection, "SELECT pg_conf_load_time()").orElse(""));
+        } catch (SQLException e) {
+            // the server is starting, stopping or slow, so there is nothing to compare
+            return "";
+        }
+    }
+
+    private void report(List<Line> stillRefused) throws IOException {
+        Stream<Line> lines =
+                Stream.concat(
+                        leftOut.stream().map(LeftOut::line).filter(Reloads::isOperators),
+                        stillRefused.stream().filter(line -> !line.waitsForRestart()));
+        installation.refusedLines(
+                Stream.concat(
+                                lines.map(Line::problem).distinct(),
+                                RefusedLines.leftOutOfAutoConf(installation.dataDir()).stream())
+                        .toList());
+    }
+
+    private static boolean isOperators(Line line) {
+        return !line.waitsForRestart() && !line.inAutoConf();
+    }
+
+    private static long modified(Line line) {
+        return line.file().toFile().lastModified();
+    }
+
+    private static void notAsked(SQLException e) {
+        LOG.atDebug()
+                .addKeyValue("error", e.getMessage())
+                .log("can't ask the server whether it accepts its files; asking again soon");
+    }
+}
