@@ -18,6 +18,7 @@ import io.kumki.agent.features.citus.commits.CommitBarrier;
 import io.kumki.agent.features.citus.commits.CommitKeeper;
 import io.kumki.agent.features.dump.Dumps;
 import io.kumki.agent.features.health.ClusterHealth;
+import io.kumki.agent.features.health.DamageWatch;
 import io.kumki.agent.features.health.Fitness;
 import io.kumki.agent.features.health.InstalledVersions;
 import io.kumki.agent.features.health.LocalFacts;
@@ -97,6 +98,7 @@ final class AgentFeatures {
     private final Backups backups;
     private final Dumps dumps;
     private final Fitness fitness;
+    private final DamageWatch damage;
     private final VolumeMemory volume;
     private final AgentProcedures procedures;
     private final CertificateWatch certificates;
@@ -150,6 +152,7 @@ final class AgentFeatures {
                         new RepositoryMemory(core.store));
         changes = new LeaderChangeRecorder(core.store);
         fitness = new Fitness(core::wake);
+        damage = new DamageWatch(postgres, core::wake);
         volume = new VolumeMemory(core.store, postgres);
         dumps = new Dumps(core::node, postgres, core.peers::takesDumps, clock);
         procedures = new AgentProcedures(vertx, core, citus);
@@ -183,6 +186,7 @@ final class AgentFeatures {
                 withEtcd(new VerifiedKeeper(core.store, verifications::status)::afterTurn),
                 withEtcd(volume::afterTurn),
                 withEtcd(fitness::afterTurn),
+                always(damage::afterTurn),
                 always(new SlotMarker(postgres)::afterTurn),
                 always(new Subscriptions(postgres, clock::nanos)::afterTurn),
                 always(new RewindGrants(postgres)::afterTurn),
@@ -278,7 +282,8 @@ final class AgentFeatures {
                                 new SelfTestPlans(
                                         view, pooler::checkLogin, core.store, clock::wall),
                                 versions,
-                                pending),
+                                pending,
+                                damage),
                         fitness);
         fitness.asks(health);
         return health;
@@ -327,7 +332,12 @@ final class AgentFeatures {
 
             @Override
             public Optional<String> unfit() {
-                return fitness.unfit();
+                return damage.unfit().or(fitness::unfit);
+            }
+
+            @Override
+            public boolean damaged() {
+                return damage.found();
             }
 
             @Override

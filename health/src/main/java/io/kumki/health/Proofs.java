@@ -49,7 +49,7 @@ public record Proofs(
 
     /** Why this standby may not be able to do the leader's job. */
     public List<Finding> against(Report standby) {
-        return ofStandby(standby).stream()
+        return Stream.concat(damage(standby), ofStandby(standby).stream())
                 .filter(finding -> finding.effects().containsKey(Question.failover))
                 .toList();
     }
@@ -59,14 +59,23 @@ public record Proofs(
      * the leader. A test without a result doesn't count.
      */
     public List<Finding> unfit(Report standby) {
-        return Stream.concat(
+        Stream<Finding> lacks =
+                Stream.concat(
                         tests(standby)
                                 .filter(shown -> OF_FITNESS.contains(shown.test().kind()))
                                 .flatMap(shown -> judge(shown).stream()),
-                        accessRules(standby).stream())
+                        accessRules(standby).stream());
+        return Stream.concat(damage(standby), lacks)
                 .filter(finding ->
                         finding.severity() == Finding.Severity.WARNING && isCandidate(standby))
                 .toList();
+    }
+
+    /** The member's {@link DamageCheck}, which the verdict already has among its own findings. */
+    private Stream<Finding> damage(Report member) {
+        return facts.getOrDefault(member.member(), MemberFacts.NONE).findings().stream()
+                .filter(finding -> finding.check() == Check.checksums)
+                .map(finding -> finding.about(member.name()));
     }
 
     /** The age of the oldest test behind a "yes". All other evidence was gathered just now. */

@@ -3,11 +3,15 @@ package io.kumki.health;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.json.JsonText;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,6 +19,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** What the members' self-tests and access rules do to the three answers. */
 class ProofsTest {
+
+    private static final DamageCheck DAMAGE = new DamageCheck(List.of("the database secret"));
 
     private final Scene scene = new Scene();
 
@@ -234,6 +240,52 @@ class ProofsTest {
                         AccessRule.evaluator(rules)
                                 .locksOutClient("shop", "app", Optional.of("10.0.0.7")))
                 .isEqualTo(refused);
+    }
+
+    @Test
+    void aStandbyWithDamagedPagesIsUnfit() {
+        reportsItself(2, DAMAGE.ofStandby("kumkictl reinit", Tags.NONE));
+        Proofs proofs = scene.evidence().proofs();
+
+        assertThat(scene.summary()).isEqualTo("warning yes at_risk yes");
+        assertThat(scene.verdict().findings())
+                .filteredOn(finding -> finding.check() == Finding.Check.checksums)
+                .isEqualTo(proofs.unfit(scene.reports.get(2)))
+                .isEqualTo(proofs.against(scene.reports.get(2)))
+                .extracting(Finding::problem)
+                .containsExactly(
+                        "postgresql2: PostgreSQL has found damaged pages in the database secret");
+        assertThat(proofs.unfit(scene.reports.get(1))).isEmpty();
+        assertThat(open()).contains("damaged pages").doesNotContain("secret");
+    }
+
+    @Test
+    void damagedPagesOnAStandbyThatNeverLeadsThreatenNoFailover() {
+        reportsItself(2, DAMAGE.ofStandby("kumkictl reinit", Tags.of(Map.of("nofailover", true))));
+
+        assertThat(scene.summary()).isEqualTo("warning yes yes yes");
+    }
+
+    @Test
+    void damagedPagesOnTheLeaderAreCritical() {
+        reportsItself(0, DAMAGE.ofLeader("/secret/data.kumki-damaged"));
+
+        assertThat(scene.summary()).isEqualTo("critical at_risk yes at_risk");
+        assertThat(open()).doesNotContain("secret");
+    }
+
+    @Test
+    void onlyTheFirstOfManyDamagedDatabasesAreNamed() {
+        List<String> places = IntStream.range(0, 500).mapToObj(i -> "db" + i).toList();
+
+        assertThat(new DamageCheck(places).ofLeader("mark").problem())
+                .endsWith(" in db0, db1, db2, db3, db4 and 495 more");
+    }
+
+    private void reportsItself(int member, Finding finding) {
+        scene.facts.compute(
+                scene.reports.get(member).member(),
+                (_, facts) -> Objects.requireNonNull(facts).with(finding));
     }
 
     private void tests(int member, String test) {

@@ -1959,7 +1959,7 @@ components:
           properties:
             seconds: {type: integer}
             reason: {type: string}
-        no_readers: {type: string, enum: [diverged, uncompared, behind], description: why this standby fails the checks for reading}
+        no_readers: {type: string, enum: [diverged, uncompared, damaged, behind], description: why this standby fails the checks for reading}
         rejoin:
           type: object
           properties:

@@ -200,6 +200,7 @@ final class ServerOperations {
                         .withStall(stalls.current().filter(_ -> seen.running()))
                         .withDamagedWal(replay.after(seen))
                         .withSurvivor(survivor.known(seen))
+                        .withDamaged(hooks.damaged())
                         .withUnfit(hooks.unfit()));
     }
 

@@ -1,8 +1,10 @@
 package io.kumki.agent.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -69,15 +71,19 @@ class FitnessIT {
     }
 
     @Test
-    void doctorQuotesTheErrorOfAStandbyThatKeepsCrashing() throws Exception {
+    void doctorNamesAStandbysDamagedPagesAndTheErrorOfItsCrashes() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL)) {
             TestNode leader = cluster.nodes.getFirst();
             TestNode standby = cluster.nodes.getLast();
             standby.set("postgresql.parameters.logging_collector", "'on'");
             leader.start();
             cluster.awaitLeader(LIMIT);
+            leader.execute("CREATE TABLE public.orders AS SELECT 7 AS id");
+            // no later WAL changes the page, so the standby doesn't have it in memory
+            leader.execute("VACUUM FREEZE public.orders");
             standby.start();
             cluster.awaitHealthy();
+            damageCountsUntilAReinit(cluster, leader, standby);
             Files.createDirectory(leader.data().resolve("fast-disk"));
 
             // this path is another directory for each server
@@ -93,5 +99,49 @@ class FitnessIT {
                     cluster::describe);
             assertThat(standby.logText()).contains("the standby keeps crashing");
         }
+    }
+
+    private static void damageCountsUntilAReinit(
+            TestCluster cluster, TestNode leader, TestNode standby) throws Exception {
+        InProcessCtl ctl = new InProcessCtl(leader);
+        String finding = standby.name + ": PostgreSQL has found damaged pages in the database";
+        Path table =
+                standby.data()
+                        .resolve(leader.query("SELECT pg_relation_filepath('public.orders')"));
+        byte[] page = Files.readAllBytes(table);
+        page[page.length / 2] ^= 1;
+        Files.write(table, page);
+        assertThatThrownBy(() -> standby.query("TABLE public.orders"))
+                .hasMessageContaining("invalid page");
+
+        Await.until(
+                "the damaged standby in the verdict and in its key",
+                LIMIT,
+                () ->
+                        ctl.prints("doctor").contains(finding)
+                                && standby.status("/replica") == 503
+                                && isUnfit(cluster, standby),
+                cluster::describe);
+        String switchover = "switchover it --leader %s --candidate %s";
+        assertThat(ctl.reads("now\nn\n", 1, switchover.formatted(leader.name, standby.name)))
+                .contains("Warning: " + finding);
+
+        standby.query("SELECT pg_stat_reset()");
+        assertThat(ctl.prints("doctor")).contains(finding);
+
+        ctl.exits(0, "reinit it " + standby.name + " --force --wait");
+        Await.until(
+                "a fit standby with readers",
+                LIMIT,
+                () -> standby.status("/replica") == 200 && !isUnfit(cluster, standby),
+                cluster::describe);
+        assertThat(standby.query("TABLE public.orders")).isEqualTo("7");
+        assertThat(ctl.prints("doctor")).doesNotContain("damaged pages");
+    }
+
+    private static boolean isUnfit(TestCluster cluster, TestNode node) {
+        return cluster.etcd
+                .ctl("get", "/service/it/members/" + node.name, "--print-value-only")
+                .contains("has damaged pages");
     }
 }

@@ -42,6 +42,20 @@ public record LossWarnings(Session session) {
         ask(view).ofLeaderChange().forEach(this::print);
     }
 
+    /** For a standby's new base backup. The leader's key shows whether its pages are damaged. */
+    public void ofReinit(ClusterView view, MemberName standby) {
+        Optional<String> damage = view.leaderMember().flatMap(Member::unfit);
+        if (damage.isPresent()) {
+            session.console()
+                    .printError(
+                            "Warning: "
+                                    + standby
+                                    + " may have the last good copy of some data, because "
+                                    + damage.get()
+                                    + ". Run kumkictl doctor first.");
+        }
+    }
+
     /** For a restore, and for the undo of a restore or an upgrade. */
     public void ofReplacedData(ClusterView view) {
         LossFacts losses = ask(view);

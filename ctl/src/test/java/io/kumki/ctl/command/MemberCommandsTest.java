@@ -242,6 +242,22 @@ class MemberCommandsTest {
     }
 
     @Test
+    void reinit_warns_of_a_damaged_leader_before_it_asks() {
+        Member leader = Views.member("postgresql0", 5432, "primary", Optional.empty(), 0);
+        store.set(
+                Views.batman()
+                        .api(api.url())
+                        .member(leader.withUnfit(Optional.of("postgresql0 has damaged pages")))
+                        .build());
+
+        Result result = kumkictl.typing("n").run("reinit", "batman", "postgresql1");
+
+        assertThat(result.err())
+                .contains("postgresql1 may have the last good copy", "postgresql0 has damaged");
+        assertThat(api.changes()).isEmpty();
+    }
+
+    @Test
     void reinit_may_end_what_runs_there() {
         api.answers("POST /reinitialize", 503, "restart already in progress");
         Result result = kumkictl.typing("y", "y").run("reinit", "batman", "postgresql1");

@@ -19,7 +19,7 @@ import java.util.TreeMap;
  * @param volumes its approximate free space; unknown for Patroni members
  * @param site its zone or data centre
  * @param unfit why it couldn't do all of a leader's job, as its self-tests show. Others are
- *     preferred then
+ *     preferred then. A leader has it only if its pages are damaged
  * @param noReaders why its standby gets no readers; empty for Patroni members
  * @param divergedWal a sentence for each piece of diverged WAL that it keeps
  */

@@ -10,6 +10,8 @@ public enum NoReaders {
     DIVERGED,
     /** It was a primary and may have a successor, whose WAL hasn't been compared with its own. */
     UNCOMPARED,
+    /** PostgreSQL has found damaged pages in its data. */
+    DAMAGED,
     /** It lacks WAL that the leader had a minute ago. */
     BEHIND;
 

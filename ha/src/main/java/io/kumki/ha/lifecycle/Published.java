@@ -180,9 +180,17 @@ public final class Published {
                 s.lease().leaseId().orElse(0),
                 s.server().health().volumes().coarse(),
                 s.self().site(),
-                s.server().health().unfit().filter(_ -> !s.iHoldKey()),
+                unfit(s),
                 Readers.refusal(s),
                 s.server().health().divergedWal());
+    }
+
+    /** A leader reports only damaged pages, because they matter to each copy of its data. */
+    private static Optional<String> unfit(Situation s) {
+        return s.server()
+                .health()
+                .unfit()
+                .filter(_ -> !s.iHoldKey() || s.server().health().damaged());
     }
 
     /** The configured tags, with {@code nosync} while it leaves the synchronous standbys. */

@@ -20,6 +20,7 @@ import java.util.Optional;
  * @param survivor of the last {@code kumkictl survive}, as the archive shows
  * @param standbyCrashes describes a standby that keeps crashing
  * @param unfit why this standby couldn't do all of a leader's job
+ * @param damaged whether PostgreSQL has found damaged pages. {@code unfit} then says so
  * @param divergedWal a sentence for each piece of diverged WAL that this member keeps
  */
 @RecordBuilder
@@ -33,6 +34,7 @@ public record Health(
         Optional<LineRecord.Survivor> survivor,
         Optional<String> standbyCrashes,
         Optional<String> unfit,
+        boolean damaged,
         List<String> divergedWal)
         implements HealthBuilder.With {
 
@@ -52,6 +54,7 @@ public record Health(
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
+                false,
                 List.of());
     }
 

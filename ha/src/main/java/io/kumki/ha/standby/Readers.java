@@ -59,6 +59,9 @@ public final class Readers {
         if (uncompared(s, standby)) {
             return Optional.of(NoReaders.UNCOMPARED);
         }
+        if (damaged(s)) {
+            return Optional.of(NoReaders.DAMAGED);
+        }
         return behind(s, standby) ? Optional.of(NoReaders.BEHIND) : Optional.empty();
     }
 
@@ -112,6 +115,17 @@ public final class Readers {
                 && !Comparison.fits(s)
                 && !s.followsRemote()
                 && !s.self().tags().nostream();
+    }
+
+    /**
+     * Only queries that need a damaged page fail. So readers leave only if an undamaged leader can
+     * take them, and if they didn't choose this member.
+     */
+    private static boolean damaged(Situation s) {
+        return s.server().health().damaged()
+                && !s.self().tags().noloadbalance()
+                && leaderMayRun(s)
+                && s.cluster().leaderMember().flatMap(Member::unfit).isEmpty();
     }
 
     /**

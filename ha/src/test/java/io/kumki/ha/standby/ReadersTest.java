@@ -1,6 +1,7 @@
 package io.kumki.ha.standby;
 
 import static io.kumki.dcs.cluster.NoReaders.BEHIND;
+import static io.kumki.dcs.cluster.NoReaders.DAMAGED;
 import static io.kumki.dcs.cluster.NoReaders.DIVERGED;
 import static io.kumki.dcs.cluster.NoReaders.UNCOMPARED;
 import static io.kumki.ha.Situations.NOW;
@@ -17,6 +18,7 @@ import io.kumki.ha.RulesTest;
 import io.kumki.ha.Situations;
 import io.kumki.ha.lifecycle.Published;
 import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.Health;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Situation;
@@ -128,6 +130,33 @@ class ReadersTest {
         assertThat(Readers.refusal(withoutStream().wrote("n3", 2).get()))
                 .as("any other standby serves during a failover")
                 .isEmpty();
+    }
+
+    @Test
+    void aDamagedStandbyLosesItsReadersOnlyToAnUndamagedLeader() {
+        assertThat(Readers.refusal(damaged(standby()))).hasValue(DAMAGED);
+
+        assertThat(Readers.refusal(damaged(standby().vacant()))).isEmpty();
+        assertThat(Readers.refusal(damaged(standby().unfitMember("n1")))).isEmpty();
+        assertThat(Readers.refusal(damaged(standby().tagged(Map.of("noloadbalance", true)))))
+                .isEmpty();
+    }
+
+    @Test
+    void aLeadersKeyShowsOnlyDamagedPages() {
+        Situation damaged = damaged(Situations.leader());
+        Situation unfit =
+                damaged.withServer(
+                        damaged.server().withHealth(damaged.server().health().withDamaged(false)));
+
+        assertThat(Published.member(damaged, Optional.empty()).unfit()).isPresent();
+        assertThat(Published.member(unfit, Optional.empty()).unfit()).isEmpty();
+    }
+
+    private static Situation damaged(Situations given) {
+        Situation s = given.get();
+        Health health = s.server().health().withDamaged(true).withUnfit(Optional.of("damaged"));
+        return s.withServer(s.server().withHealth(health));
     }
 
     private static Situations withoutStream() {

@@ -125,9 +125,12 @@ public final class Fitness {
                 facts.values().stream()
                         .flatMap(one -> one.own().orElseThrow().tests().stream())
                         .allMatch(test -> test.age().isPresent());
+        Proofs proofs = new Proofs(seen.orElseThrow().cluster(), reports, facts, List.of());
+        // DamageWatch publishes damaged pages itself, because they need no leader to compare with
         publish(
-                new Proofs(seen.orElseThrow().cluster(), reports, facts, List.of())
-                        .unfit(reports.getFirst()).stream().findFirst());
+                proofs.unfit(reports.getFirst()).stream()
+                        .filter(finding -> finding.check() != Finding.Check.checksums)
+                        .findFirst());
     }
 
     private void publish(Optional<Finding> problem) {

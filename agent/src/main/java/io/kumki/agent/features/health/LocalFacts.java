@@ -70,6 +70,7 @@ public final class LocalFacts {
     private final SelfTestPlans plans;
     private final InstalledVersions versions;
     private final PendingSteps pending;
+    private final DamageWatch damage;
     private final Rechecks rechecks;
     private final ClientChecks clients = new ClientChecks();
     private final DatabaseSurvey survey = new DatabaseSurvey();
@@ -82,8 +83,10 @@ public final class LocalFacts {
             Supplier<PostgresConfig> postgres,
             SelfTestPlans plans,
             InstalledVersions versions,
-            PendingSteps pending) {
+            PendingSteps pending,
+            DamageWatch damage) {
         this.pending = pending;
+        this.damage = damage;
         this.node = node;
         this.postgres = postgres;
         this.view = plans.view();
@@ -135,6 +138,7 @@ public final class LocalFacts {
             }
         }
         answers.findings.addAll(answers.questions.findings());
+        damage.finding(now).ifPresent(answers.findings::add);
         return new MemberFacts(
                 server,
                 SharedSettings.of(config, view.snapshot().settings()),
@@ -243,6 +247,7 @@ public final class LocalFacts {
                     "its transactions", () -> transactions(connection, answers), Question.write);
         }
         Question ofRole = primary ? Question.write : Question.failover;
+        questions.check("its checksum failures", () -> damage.refresh(connection), ofRole);
         questions.check("its clients", () -> access(connection, primary, answers), ofRole);
         if (view.backup().isPresent()) {
             questions.check(

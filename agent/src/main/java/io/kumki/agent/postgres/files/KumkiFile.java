@@ -157,6 +157,16 @@ public enum KumkiFile {
             Place.BESIDE,
             "The WAL that a rewind or a copy has removed, for 14 days. It may have the last copy of commits. If it can't be created here, it is beside the `pgpass` file.",
             "yes, if you don't need those commits"),
+    DAMAGED(
+            ".kumki-damaged",
+            Place.BESIDE,
+            "PostgreSQL has found [damaged pages](../trouble/crashes.md#damaged-pages) in this member's data. If it can't be created here, it is beside the `pgpass` file.",
+            "only after a repair"),
+    NOTED_FAILURES(
+            ".kumki-checksums",
+            Place.BESIDE,
+            "The checksum failures that the agent has already recorded in `DATA_DIR.kumki-damaged`.",
+            "yes. Repaired damage may then be reported again"),
     KEPT_DATA(
             ".kumki-old",
             Place.BESIDE,

@@ -61,4 +61,9 @@ public interface ServerHooks {
     default Optional<String> unfit() {
         return Optional.empty();
     }
+
+    /** Whether PostgreSQL has found damaged pages in the local data. It doesn't block. */
+    default boolean damaged() {
+        return false;
+    }
 }

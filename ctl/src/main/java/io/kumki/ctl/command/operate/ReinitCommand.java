@@ -5,6 +5,7 @@ import io.kumki.ctl.command.base.Selection;
 import io.kumki.ctl.command.base.Strictness;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.console.Progress;
+import io.kumki.ctl.doctor.LossWarnings;
 import io.kumki.ctl.explain.EventFeed;
 import io.kumki.ctl.members.Reports;
 import io.kumki.ctl.members.RoleFilter;
@@ -67,6 +68,8 @@ public final class ReinitCommand extends ClusterCommand {
         try (ClusterAccess cluster = open(target.cluster(), chosenGroup())) {
             Groups groups = cluster.readGroups();
             List<Member> chosen = choose(cluster, groups, target.members());
+            LossWarnings warnings = new LossWarnings(session());
+            chosen.forEach(member -> warnings.ofReinit(groups.viewOf(member), member.name()));
             if (!force && !chosen.isEmpty()) {
                 Selection.confirm(this, "reinitialize", chosen);
             }

@@ -10,6 +10,7 @@ import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.archive.ArchiveWait;
 import io.kumki.agent.postgres.rejoin.copy.ClonePreparation.Prepared;
 import io.kumki.agent.postgres.rejoin.data.CopyLog;
+import io.kumki.agent.postgres.rejoin.data.DamageMark;
 import io.kumki.agent.postgres.rejoin.data.IdleData;
 import io.kumki.agent.postgres.rejoin.data.KeptData;
 import io.kumki.agent.postgres.rejoin.data.MountPoints;
@@ -307,6 +308,7 @@ public final class Clone {
         if (run.succeeded()) {
             Path dataDir = current.files().dataDir();
             archive.reset();
+            forgetDamage(current);
             copied = Optional.of(WorkPlace.of(dataDir).afterwards(dataDir));
             return Optional.of(
                     new OperationResult.Done(
@@ -320,6 +322,17 @@ public final class Clone {
         return run.ending() == ProgramRun.Ending.CANCELLED
                 ? Optional.of(new OperationResult.Cancelled())
                 : Optional.empty();
+    }
+
+    /** The copy is complete, so a failure here must not start the next method. */
+    private static void forgetDamage(PostgresConfig current) {
+        try {
+            DamageMark.of(current).remove();
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.toString())
+                    .log("can't remove the record of the old data's damaged pages; delete it");
+        }
     }
 
     /** A copy must stay possible on a full or damaged volume. */
