@@ -30,7 +30,8 @@ import java.util.regex.Pattern;
  * <p>Every server keeps the permanent slots and one for each other member, so that no WAL is
  * missing after a failover. A standby advances them to the leader's published positions, never past
  * its own replay. A slot is dropped with its owner. Ignored slots stay, and so does each slot that
- * a user has made. {@link UnlistedSlots} has the rules for their copies.
+ * a user has made, except a former primary's failover slots. {@link UnlistedSlots} has the rules
+ * for the copies of users' slots.
  */
 public final class SlotPlan {
 
@@ -55,11 +56,15 @@ public final class SlotPlan {
             if (mustGo(s, slot, wanted, logical)) {
                 dropped.add(slot.name());
                 changes.add(new SlotChange.Drop(slot.name()));
-            } else if (slot.sync() == LocalServer.Slot.Sync.UNSYNCED && !untouchable(s, slot)) {
+                continue;
+            }
+            if (isLeftOver(s, slot)
+                    || slot.sync() == LocalServer.Slot.Sync.UNSYNCED && !untouchable(s, slot)) {
                 Following.leader(s.self(), s.cluster())
                         .ifPresent(primary ->
                                 changes.add(new SlotChange.DropIfBlocking(slot.name(), primary)));
-            } else if (idleForLong(s, slot)) {
+            }
+            if (idleForLong(s, slot)) {
                 changes.add(
                         new SlotChange.Report(
                                 slot.name(),
@@ -150,6 +155,10 @@ public final class SlotPlan {
             LocalServer.Slot slot,
             SortedSet<String> wanted,
             SortedMap<String, PermanentSlot.Logical> logical) {
+        if (isLeftOver(s, slot)) {
+            // it may be the last copy of its consumer's position, so only its harm counts here
+            return lost(slot) || !untouchable(s, slot) && UnlistedSlots.keepsTooMuchWal(s, slot);
+        }
         if (untouchable(s, slot) || slot.sync() == LocalServer.Slot.Sync.FAILOVER && !lost(slot)) {
             return false;
         }
@@ -165,6 +174,18 @@ public final class SlotPlan {
         }
         boolean harms = slot.xmin() || slot.restartLsn().isZero();
         return definition != null || lost(slot) || harms && usedElsewhere(s, slot);
+    }
+
+    /**
+     * Whether it is a failover slot from this standby's time as the primary. While the leader has
+     * one of that name, it makes every synchronisation fail, also one by hand. So neither
+     * maintenance mode nor {@code ignore_slots} keeps it then.
+     */
+    private static boolean isLeftOver(Situation s, LocalServer.Slot slot) {
+        return slot.sync() == LocalServer.Slot.Sync.FAILOVER
+                && s.server().standby()
+                && s.otherLeads()
+                && !IdleSlots.inUse(s, slot);
     }
 
     private static boolean untouchable(Situation s, LocalServer.Slot slot) {

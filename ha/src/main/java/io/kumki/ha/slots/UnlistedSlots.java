@@ -166,7 +166,7 @@ public final class UnlistedSlots {
             return slot.logical()
                     && (SlotPlan.lost(slot)
                             || wanted != null && !wanted.matches(slot)
-                            || s.position().bytesBeyond(slot.restartLsn()) > freeBytes(s));
+                            || keepsTooMuchWal(s, slot));
         }
         Published last = s.memory().slots().published().get(slot.name());
         boolean withdrawn =
@@ -175,6 +175,11 @@ public final class UnlistedSlots {
                         && last.by().equals(publisher(s))
                         && !published(s).contains(slot.name());
         return withdrawn || idle && (s.otherLeads() || s.followsRemote());
+    }
+
+    /** Whether the slot keeps more WAL than the volume has free. */
+    static boolean keepsTooMuchWal(Situation s, Slot slot) {
+        return s.position().bytesBeyond(slot.restartLsn()) > freeBytes(s);
     }
 
     private static long freeBytes(Situation s) {

@@ -273,6 +273,31 @@ class PermanentSlotsTest {
     }
 
     @Test
+    void aFormerPrimarysFailoverSlotYieldsToTheLeadersWhateverProtectsIt() {
+        Slot left = feed(Slot.Sync.FAILOVER);
+        IgnoredSlot entry = ignored("feed", "", "", "");
+        for (Situations given : List.of(standby(), standby().paused(), standby().ignoring(entry))) {
+            assertThat(onStandby(given, N1, N3, left))
+                    .singleElement()
+                    .isInstanceOf(SlotChange.DropIfBlocking.class);
+        }
+        assertThat(onStandby(standby(), N1, N3, left.withActive(true))).isEmpty();
+        assertThat(onStandby(standby().vacant(), N1, N3, left)).isEmpty();
+    }
+
+    @Test
+    void theLastCopyOfAFailoverSlotGoesOnlyIfItIsLostOrFillsTheVolume() {
+        Slot left = feed(Slot.Sync.FAILOVER);
+        SlotChange drop = new SlotChange.Drop("feed");
+
+        assertThat(onStandby(standby().walRoom(100), N1, N3, left)).doesNotContain(drop);
+        assertThat(onStandby(standby().walRoom(99), N1, N3, left)).containsExactly(drop);
+        assertThat(onStandby(standby().walRoom(99).paused(), N1, N3, left)).doesNotContain(drop);
+        assertThat(onStandby(standby().paused(), N1, N3, left.withWalStatus("lost")))
+                .containsExactly(drop);
+    }
+
+    @Test
     void aSlotWithTheFailoverOptionIsNeitherLostNorChanged() {
         assertThat(
                         onPrimary(

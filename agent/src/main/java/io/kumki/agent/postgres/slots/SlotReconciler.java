@@ -53,8 +53,10 @@ public final class SlotReconciler {
                     + " WHERE slot_name = ? AND NOT active AND confirmed_flush_lsn < ?::pg_lsn"
                     + " AND pg_is_in_recovery()";
 
+    /** An invalidated slot can't replace the standby's, which may still serve its consumer. */
     private static final String WITH_FAILOVER =
-            "SELECT slot_name FROM pg_replication_slots WHERE failover AND NOT temporary";
+            "SELECT slot_name FROM pg_replication_slots WHERE failover AND NOT temporary"
+                    + " AND invalidation_reason IS NULL";
 
     private static final Duration PRIMARY_LIMIT = Duration.ofSeconds(2);
 

@@ -71,17 +71,21 @@ class SlotSyncIT {
             ourCopyKeepsOff(two, one);
 
             one.sql("SELECT pg_create_logical_replication_slot('ours', 'pgoutput')");
+            one.sql(
+                    "SELECT pg_create_logical_replication_slot('last', 'pgoutput', failover => true)");
             stop(one);
             expectDone(two.server.promote(LIMIT, new Cancellation()));
             two.observeUntil(seen -> seen.primary());
+            // the new primary lacks it, whether or not PostgreSQL has copied it in time
+            two.sql(
+                    "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = 'last'");
             assertThat(slots(two)).extracting(Slot::sync).containsExactly(Slot.Sync.FAILOVER);
             await(two.server.reconcileSlots(List.of(new SlotChange.Create("one"))));
             follow(one, two);
             assertThat(slots(one))
                     .as("the demoted primary's own, which may stop the synchronisation")
-                    .allMatch(slot -> slot.sync() == Slot.Sync.UNSYNCED)
-                    .extracting(Slot::name)
-                    .containsExactlyInAnyOrder("served", "ours");
+                    .extracting(slot -> slot.name() + " " + slot.sync())
+                    .containsExactlyInAnyOrder("served FAILOVER", "ours UNSYNCED", "last FAILOVER");
             assertThat(one.query(SYNCED)).isEqualTo("0");
             await(
                     one.server.reconcileSlots(
@@ -89,11 +93,13 @@ class SlotSyncIT {
                                     new SlotChange.DropIfBlocking(
                                             "served", two.upstream(Optional.empty())),
                                     new SlotChange.DropIfBlocking(
+                                            "last", two.upstream(Optional.empty())),
+                                    new SlotChange.DropIfBlocking(
                                             "ours", two.upstream(Optional.empty())))));
             awaitSynced(one, two);
             assertThat(slots(one))
                     .extracting(Slot::name)
-                    .containsExactlyInAnyOrder("served", "ours");
+                    .containsExactlyInAnyOrder("served", "ours", "last");
         }
     }
 
