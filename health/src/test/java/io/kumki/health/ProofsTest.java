@@ -8,7 +8,6 @@ import io.kumki.dcs.json.JsonText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -283,9 +282,9 @@ class ProofsTest {
     }
 
     private void reportsItself(int member, Finding finding) {
-        scene.facts.compute(
-                scene.reports.get(member).member(),
-                (_, facts) -> Objects.requireNonNull(facts).with(finding));
+        // the scene takes each apostrophe for a quotation mark
+        String json = JsonText.write(FactsJson.write(finding)).replace("'", "");
+        scene.facts(member, "'findings': [" + json + "]");
     }
 
     private void tests(int member, String test) {
