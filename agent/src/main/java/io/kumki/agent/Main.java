@@ -10,6 +10,7 @@ import io.kumki.agent.features.image.ImageConventions;
 import io.kumki.agent.start.ConfigTrial;
 import io.kumki.agent.start.UpgradeAtStart;
 import io.kumki.common.logging.FieldLogging;
+import io.kumki.common.machine.JavaDefaults;
 import io.kumki.config.InvalidConfigException;
 import io.kumki.config.Problem;
 import java.io.Console;
@@ -49,6 +50,7 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
+        JavaDefaults.install();
         FieldLogging.install();
         List<String> options = new ArrayList<>();
         List<String> paths = new ArrayList<>();

@@ -20,6 +20,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Instant;
+import java.time.ZoneId;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -213,6 +214,19 @@ class ArchitectureTest {
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.kumki.agent.node..")
+                .check(KUMKI);
+    }
+
+    /** The default zone is UTC in both programs, so it isn't the one that people expect. */
+    @Test
+    void theLocalTimeZoneIsReadInOnePlace() {
+        noClasses()
+                .that()
+                .doNotHaveSimpleName("JavaDefaults")
+                .should()
+                .callMethod(ZoneId.class, "systemDefault")
+                .orShould()
+                .callMethod(Clock.class, "systemDefaultZone")
                 .check(KUMKI);
     }
 

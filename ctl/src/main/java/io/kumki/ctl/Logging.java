@@ -2,9 +2,9 @@ package io.kumki.ctl;
 
 import io.kumki.common.logging.LevelNames;
 import io.kumki.common.logging.LogFields;
+import io.kumki.common.machine.JavaDefaults;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 import java.util.Map;
@@ -55,7 +55,7 @@ final class Logging {
         @Override
         public String format(LogRecord entry) {
             StringBuilder line = new StringBuilder();
-            line.append(TIME.format(entry.getInstant().atZone(ZoneId.systemDefault())));
+            line.append(TIME.format(entry.getInstant().atZone(JavaDefaults.localZone())));
             line.append(" - ").append(LevelNames.of(entry.getLevel()));
             line.append(" - ").append(LogFields.text(entry)).append('\n');
             if (entry.getThrown() != null) {

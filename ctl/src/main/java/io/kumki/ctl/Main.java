@@ -1,6 +1,7 @@
 package io.kumki.ctl;
 
 import io.kumki.common.logging.FieldLogging;
+import io.kumki.common.machine.JavaDefaults;
 import io.kumki.ctl.console.Console;
 import io.kumki.ctl.session.EtcdStores;
 import io.kumki.ctl.session.Surroundings;
@@ -12,7 +13,6 @@ import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.ZoneId;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -27,6 +27,7 @@ public final class Main {
 
     /** Runs the command line and ends the JVM with its exit code. */
     public static void main(String[] arguments) {
+        JavaDefaults.install();
         FieldLogging.install();
         Map<String, String> environment = System.getenv();
         Logging.set(environment);
@@ -47,7 +48,7 @@ public final class Main {
                                     new Surroundings(
                                             console,
                                             environment,
-                                            Clock.system(ZoneId.systemDefault()),
+                                            Clock.system(JavaDefaults.localZone()),
                                             Thread::sleep,
                                             new Random(),
                                             stores,

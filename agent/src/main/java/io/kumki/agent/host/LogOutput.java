@@ -5,10 +5,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.kumki.agent.config.LogSettings;
 import io.kumki.common.logging.LevelNames;
 import io.kumki.common.logging.LogFields;
+import io.kumki.common.machine.JavaDefaults;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.time.ZoneId;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -33,7 +33,7 @@ public final class LogOutput {
 
     private static final DateTimeFormatter TIME =
             DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss,SSS", Locale.ROOT)
-                    .withZone(ZoneId.systemDefault());
+                    .withZone(JavaDefaults.localZone());
 
     /**
      * These libraries log only noise at INFO, and an outage of etcd is reported by our own adapter.

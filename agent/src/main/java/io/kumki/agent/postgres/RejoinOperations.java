@@ -19,6 +19,7 @@ import io.kumki.agent.postgres.rejoin.data.SingleUserRecovery;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.rejoin.rewind.Rewind;
 import io.kumki.agent.postgres.settings.ServerSetup;
+import io.kumki.common.machine.JavaDefaults;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Divergence;
@@ -27,7 +28,6 @@ import io.kumki.ha.model.RemoteFit;
 import io.kumki.ha.model.Upstream;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.ZoneId;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -152,7 +152,7 @@ final class RejoinOperations {
                 installation.dataDir(),
                 timeline,
                 installation.config().memberName(),
-                ZoneId.systemDefault());
+                JavaDefaults.localZone());
     }
 
     private OperationResult stopped(StopMode mode) {

@@ -7,9 +7,15 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -25,7 +31,10 @@ enum UserSettings {
     LOGICAL("wal_level: logical"),
     /** Commits wait until the synchronous standbys have replayed them. */
     REMOTE_APPLY("synchronous_commit: remote_apply"),
-    /** The server, the agent and PostgreSQL's programs run in a German locale. */
+    /**
+     * The server, the agent and PostgreSQL's programs run in a German locale, and in a time zone
+     * that PostgreSQL lacks.
+     */
     LANGUAGE("lc_messages: " + GermanLocale.NAME),
     /** Tables are in a tablespace, which has another path on each node. */
     TABLESPACE(""),
@@ -41,6 +50,9 @@ enum UserSettings {
             "&options=-c%20default_transaction_isolation=read%5C%20committed"
                     + "%20-c%20default_transaction_read_only=off";
 
+    /** PostgreSQL's lines have a point before the milliseconds. */
+    private static final Pattern LOG_TIME = Pattern.compile("(?m)^([0-9-]{10}) ([0-9:]{8}),");
+
     private final String parameter;
 
     UserSettings(String parameter) {
@@ -53,7 +65,9 @@ enum UserSettings {
             node.linkData();
         }
         if (settings.contains(LANGUAGE)) {
-            node.environment(GermanLocale.in(node.dir.getParent()));
+            Map<String, String> variables = new TreeMap<>(GermanLocale.in(node.dir.getParent()));
+            variables.put("TZ", "IST");
+            node.environment(variables);
         }
         if (settings.contains(TABLESPACE)) {
             try {
@@ -87,12 +101,22 @@ enum UserSettings {
         }
         if (settings.contains(LANGUAGE)) {
             assertThat(node.query("SHOW lc_messages")).isEqualTo(GermanLocale.NAME);
+            verifyTimeZones(node);
             if (GermanLocale.translatesPostgres()) {
                 assertThat(node.logText()).contains("Datenbanksystem ist bereit");
             } else {
                 System.err.println("NOT TESTED: PostgreSQL's German messages aren't installed");
             }
         }
+    }
+
+    /** The agent's sessions use UTC, and its log has India's time, which is 5.5 hours ahead. */
+    private static void verifyTimeZones(TestNode node) {
+        assertThat(node.json("/patroni").path("postmaster_start_time").asText()).endsWith("+00:00");
+        Matcher logged = LOG_TIME.matcher(node.logText());
+        assertThat(logged.find()).as("a line of the agent's log").isTrue();
+        assertThat(LocalDateTime.parse(logged.group(1) + "T" + logged.group(2)))
+                .isAfter(LocalDateTime.now(ZoneOffset.ofHours(4)));
     }
 
     /** Adds the settings that aren't server parameters to a node's configuration. */

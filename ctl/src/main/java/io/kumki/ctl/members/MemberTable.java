@@ -1,5 +1,6 @@
 package io.kumki.ctl.members;
 
+import io.kumki.common.machine.JavaDefaults;
 import io.kumki.ctl.output.Column;
 import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.output.OutputFormat;
@@ -15,7 +16,6 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.Site;
 import java.time.Clock;
-import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -316,7 +316,7 @@ public final class MemberTable {
 
     /** The key holds the time as it was entered; unreadable ones are shown as they are. */
     private static String uniform(String time) {
-        return Timestamps.parse(time, Clock.system(ZoneId.systemDefault()))
+        return Timestamps.parse(time, Clock.system(JavaDefaults.localZone()))
                 .map(Timestamps::iso)
                 .orElse(time);
     }
