@@ -75,7 +75,7 @@ final class RestartSchedule {
             return Optional.empty();
         }
         ScheduledRestart restart = waiting.get();
-        Optional<Instant> at = time(restart);
+        Optional<Instant> at = time(restart.schedule());
         if (at.isEmpty()) {
             return drop("its time can't be read");
         }
@@ -105,25 +105,22 @@ final class RestartSchedule {
 
     /** How long the loop may wait for it. */
     Optional<Duration> untilDue(Instant now) {
-        return waiting.flatMap(RestartSchedule::time)
+        return waiting.flatMap(restart -> time(restart.schedule()))
                 .map(at -> Duration.between(now, at))
                 .filter(left -> !left.isNegative());
     }
 
+    /** Compares instants, because the agent that wrote the key may have used another time zone. */
     private static boolean anotherServer(ScheduledRestart restart, Optional<String> started) {
         return restart.postmasterStartTime().isPresent()
                 && started.isPresent()
-                && !joined(restart.postmasterStartTime().get()).equals(joined(started.get()));
+                && !time(restart.postmasterStartTime().get()).equals(time(started.get()));
     }
 
     /** Members write it with a blank; REST callers also see it with a T. */
-    private static String joined(String time) {
-        return time.replace(' ', 'T');
-    }
-
-    private static Optional<Instant> time(ScheduledRestart restart) {
+    private static Optional<Instant> time(String text) {
         try {
-            return Optional.of(OffsetDateTime.parse(joined(restart.schedule())).toInstant());
+            return Optional.of(OffsetDateTime.parse(text.replace(' ', 'T')).toInstant());
         } catch (DateTimeException _) {
             return Optional.empty();
         }

@@ -72,6 +72,9 @@ class RestartScheduleTest {
         assertThat(takeDue(Optional.of(STARTED.replace(' ', 'T')), "2026-01-02T03:00:00Z"))
                 .isEmpty();
         assertThat(schedule.waiting()).as("the same in another form").isPresent();
+        assertThat(takeDue(Optional.of("2026-01-01 05:30:00+05:30"), "2026-01-02T03:00:00Z"))
+                .isEmpty();
+        assertThat(schedule.waiting()).as("the same in another time zone").isPresent();
         assertThat(takeDue(Optional.of("2026-01-02 02:00:00+00:00"), "2026-01-02T03:00:00Z"))
                 .isEmpty();
         assertThat(schedule.waiting()).isEmpty();
