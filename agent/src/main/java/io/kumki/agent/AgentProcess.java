@@ -71,7 +71,7 @@ public final class AgentProcess {
         CompletableFuture<Vertx> vertx =
                 CompletableFuture.supplyAsync(
                         AgentProcess::vertx, task -> Thread.ofPlatform().name("start").start(task));
-        SystemCalls.link();
+        SystemCalls.useEnglishErrors(); // the first call links all others
         Agent agent = new Agent(vertx.join(), loader, node, ended::complete);
         AtomicBoolean ends = new AtomicBoolean();
         Runnable term =

@@ -63,6 +63,9 @@ public final class SystemCalls {
 
     private static final short POLLIN = 1;
 
+    /** The same in glibc and musl; see {@code locale.h}. */
+    private static final int LC_MESSAGES = 5;
+
     private static final long LONGEST_TEXT = 256;
 
     // looked up now, because a lookup waits while another thread loads a library from the disk
@@ -73,6 +76,7 @@ public final class SystemCalls {
     private static final MemorySegment OPEN = find("open");
     private static final MemorySegment POLL = find("poll");
     private static final MemorySegment SENDTO = find("sendto");
+    private static final MemorySegment SETLOCALE = find("setlocale");
     private static final MemorySegment SIGNAL = find("signal");
     private static final MemorySegment SOCKET = find("socket");
     private static final MemorySegment STRERROR = find("strerror");
@@ -81,9 +85,15 @@ public final class SystemCalls {
 
     private SystemCalls() {}
 
-    /** Links all calls now instead of at the first one. */
-    public static void link() {
-        // the class's initialization does the work
+    /**
+     * Keeps the C library from translating its errors, whatever {@code LC_ALL} and {@code LANGUAGE}
+     * say. Java's exceptions have no {@code errno}, so only their text shows a full disk. Programs
+     * that this process starts keep their language.
+     */
+    public static void useEnglishErrors() throws SystemCallException {
+        try (Arena arena = Arena.ofConfined()) {
+            call(SETLOCALE, "setlocale", LC_MESSAGES, arena.allocateFrom("C").address());
+        }
     }
 
     /**
