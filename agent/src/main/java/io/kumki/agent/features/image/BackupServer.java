@@ -60,6 +60,7 @@ final class BackupServer {
         ProgramRun run =
                 Programs.run(
                         ProgramCall.of(List.of("pgbackrest", "server"))
+                                .withoutClientSettings()
                                 .with(
                                         "PGOPTIONS",
                                         SessionSettings.forSuperusersPrograms(own.major()))

@@ -136,13 +136,7 @@ public final class VolumeLock {
                                 "sh",
                                 serverFile(dataDir).toString()));
         command.addAll(call.command());
-        return new ProgramCall(
-                command,
-                call.environment(),
-                call.limit(),
-                call.cancellation(),
-                call.workingDirectory(),
-                call.grace());
+        return call.withCommand(command);
     }
 
     /** Releases the lock. Call it at most once. */

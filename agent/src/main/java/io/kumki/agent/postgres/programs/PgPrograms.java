@@ -44,12 +44,12 @@ public final class PgPrograms {
                 .toString();
     }
 
-    /** A call of one of PostgreSQL's programs, with messages in English. */
+    /** A call of one of PostgreSQL's programs, in English and without a user's client settings. */
     public ProgramCall call(String program, String... arguments) {
-        return callInOwnLocale(program, arguments).inEnglish();
+        return callInOwnLocale(program, arguments).inEnglish().withoutClientSettings();
     }
 
-    /** As {@link #call}, but in the agent's own locale: for initdb and the server. */
+    /** As {@link #call}, but in the agent's own environment: for initdb and the server. */
     public ProgramCall callInOwnLocale(String program, String... arguments) {
         List<String> command = new ArrayList<>();
         command.add(path(program));

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A program to be run.
@@ -16,6 +17,7 @@ import java.util.TreeMap;
  * @param command the program and its arguments; never a password among them
  * @param environment overrides the agent's environment, from which the agent's own variables are
  *     removed
+ * @param hidden further variables of the agent's environment that the program doesn't get
  * @param limit when it is ended
  * @param cancellation ended when cancelled
  * @param grace between asking it to end (SIGTERM) and killing it
@@ -24,6 +26,7 @@ import java.util.TreeMap;
 public record ProgramCall(
         List<String> command,
         SortedMap<String, String> environment,
+        List<String> hidden,
         Limit limit,
         Cancellation cancellation,
         Optional<Path> workingDirectory,
@@ -35,9 +38,29 @@ public record ProgramCall(
 
     private static final Duration DEFAULT_GRACE = Duration.ofSeconds(10);
 
+    /**
+     * Variables that would send a client to another server or database, or change its session or
+     * output. Those for TLS and Kerberos stay, because the server's own connections use them too.
+     * Host, port, user and database stay, because a call's own values override them.
+     */
+    private static final List<String> CLIENT_SETTINGS =
+            List.of(
+                    "PGSERVICE",
+                    "PGHOSTADDR",
+                    "PGTARGETSESSIONATTRS",
+                    "PGLOADBALANCEHOSTS",
+                    "PGAPPNAME",
+                    "PGOPTIONS",
+                    "PGTZ",
+                    "PGDATESTYLE",
+                    "PGGEQO",
+                    "PGCLIENTENCODING",
+                    "PG_COLOR");
+
     public ProgramCall {
         command = List.copyOf(command);
         environment = Collections.unmodifiableSortedMap(new TreeMap<>(environment));
+        hidden = List.copyOf(hidden);
     }
 
     /**
@@ -50,6 +73,7 @@ public record ProgramCall(
         return new ProgramCall(
                 command,
                 Collections.emptySortedMap(),
+                List.of(),
                 new Limit(DEFAULT_LIMIT, false),
                 new Cancellation(),
                 Optional.empty(),
@@ -62,7 +86,20 @@ public record ProgramCall(
         return withEnvironment(changed);
     }
 
-    /** Requests messages in English, so that the agent can parse them. */
+    /** Hides these variables of the agent's environment. A value from {@link #with} stays. */
+    public ProgramCall without(List<String> variables) {
+        return withHidden(Stream.concat(hidden.stream(), variables.stream()).toList());
+    }
+
+    /** For a program that logs in to PostgreSQL for the agent, and not for a user's script. */
+    public ProgramCall withoutClientSettings() {
+        return without(CLIENT_SETTINGS);
+    }
+
+    /**
+     * Requests messages in English, so that the agent can parse them. In the locale C, {@code
+     * LANGUAGE} has no effect.
+     */
     public ProgramCall inEnglish() {
         return with("LANG", "C").with("LC_ALL", "C");
     }

@@ -81,11 +81,16 @@ public final class Programs {
     /** The builder for a call, with the environment already prepared. */
     public static ProcessBuilder builder(ProgramCall call) {
         ProcessBuilder builder = new ProcessBuilder(call.command());
-        builder.environment().keySet().removeIf(Programs::belongsToAgent);
-        restoreLocale(builder.environment(), System.getProperty("kumki.lc-all"));
-        builder.environment().putAll(call.environment());
+        prepare(builder.environment(), call);
         call.workingDirectory().ifPresent(directory -> builder.directory(directory.toFile()));
         return builder;
+    }
+
+    /** Turns a copy of the agent's environment into that of the call. */
+    static void prepare(Map<String, String> environment, ProgramCall call) {
+        environment.keySet().removeIf(name -> belongsToAgent(name) || call.hidden().contains(name));
+        restoreLocale(environment, System.getProperty("kumki.lc-all"));
+        environment.putAll(call.environment());
     }
 
     /**

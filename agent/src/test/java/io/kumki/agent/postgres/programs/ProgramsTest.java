@@ -2,16 +2,45 @@ package io.kumki.agent.postgres.programs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.programs.ProgramRun.Ending;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.Test;
 
 class ProgramsTest {
+
+    private static final Map<String, String> MACHINE =
+            Map.of(
+                    "LC_ALL", "de_DE.UTF-8",
+                    "PGSSLMODE", "verify-full",
+                    "PGSERVICE", "reporting",
+                    "PGHOSTADDR", "127.0.0.2",
+                    "PGTARGETSESSIONATTRS", "read-write",
+                    "PGOPTIONS", "-c role=app",
+                    "PGTZ", "IST",
+                    "PGDATESTYLE", "German",
+                    "PGCLIENTENCODING", "LATIN1");
+
+    private static final Path NOWHERE = Path.of("/no/such/directory");
+
+    private static final PgPrograms PROGRAMS =
+            new PgPrograms(
+                    () ->
+                            new PostgresConfig.Files(
+                                    NOWHERE,
+                                    NOWHERE,
+                                    Optional.empty(),
+                                    Map.of(),
+                                    "postgresql",
+                                    Optional.empty(),
+                                    NOWHERE));
 
     private static ProgramCall shell(String script) {
         return ProgramCall.of(List.of("/bin/sh", "-c", script));
@@ -27,6 +56,41 @@ class ProgramsTest {
         assertThat(environment).containsEntry("LC_ALL", "de_DE");
         Programs.restoreLocale(environment, "");
         assertThat(environment).isEmpty();
+    }
+
+    @Test
+    void postgresProgramsGetNeitherTheLanguageNorTheClientSettings() {
+        Map<String, String> environment = new TreeMap<>(MACHINE);
+
+        Programs.prepare(environment, PROGRAMS.call("pg_dump").with("PGOPTIONS", "-c jit=off"));
+
+        assertThat(environment)
+                .isEqualTo(
+                        Map.of(
+                                "LANG", "C",
+                                "LC_ALL", "C",
+                                "PGSSLMODE", "verify-full",
+                                "PGOPTIONS", "-c jit=off"));
+    }
+
+    @Test
+    void initdbAndUsersScriptsGetTheMachinesSettings() {
+        for (ProgramCall call : List.of(PROGRAMS.callInOwnLocale("initdb"), shell("true"))) {
+            Map<String, String> environment = new TreeMap<>(MACHINE);
+
+            Programs.prepare(environment, call);
+
+            assertThat(environment).isEqualTo(MACHINE);
+        }
+    }
+
+    @Test
+    void aHiddenVariableDoesNotReachTheProgram() {
+        ProgramCall call = ProgramCall.of(List.of("printenv", "PATH"));
+
+        assertThat(Programs.run(call).stdout()).isNotEmpty();
+        assertThat(Programs.run(call.without(List.of("PATH"))))
+                .isEqualTo(new ProgramRun(Ending.EXITED, 1, "", ""));
     }
 
     @Test

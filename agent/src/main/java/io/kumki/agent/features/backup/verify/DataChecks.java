@@ -92,11 +92,11 @@ record DataChecks(Scratch scratch, ServerHome home, Cancellation cancellation) {
                 .plus(
                         postgres.superuser().username().map(name -> "--username=" + name).stream()
                                 .toList())
-                .with("PGHOSTADDR", "")
                 .with(
                         "PGOPTIONS",
                         SessionSettings.forSuperusersPrograms(DataDirectories.major(scratch.data()))
-                                + " "
+                                // a database or role may have its own language
+                                + " -c lc_messages=C "
                                 + options);
     }
 
