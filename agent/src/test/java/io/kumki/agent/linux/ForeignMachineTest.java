@@ -53,7 +53,8 @@ class ForeignMachineTest {
             SystemCalls.useEnglishErrors();
             System.out.println(TimeZone.getDefault().getID());
             System.out.println(JavaDefaults.localZone());
-            System.out.println("port = %d".formatted(5432));
+            int port = 5432;
+            System.out.println("port = %d".formatted(port));
             System.out.println(GT.tr("The connection attempt failed."));
             try {
                 Files.writeString(Path.of("/dev/full"), "x");
