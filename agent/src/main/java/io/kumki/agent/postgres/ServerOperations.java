@@ -22,7 +22,6 @@ import io.kumki.agent.postgres.process.ReplayCheck;
 import io.kumki.agent.postgres.process.ServerConfiguration;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.ServerProcess;
-import io.kumki.agent.postgres.process.ServerProcess.Signal;
 import io.kumki.agent.postgres.process.ServerPromoter;
 import io.kumki.agent.postgres.process.ServerStarter;
 import io.kumki.agent.postgres.process.ServerStarter.Started;
@@ -545,7 +544,7 @@ final class ServerOperations {
         }
         files.write(installation.parameters(), new Role.Standby(settings));
         following.wrote(target);
-        if (!process.signal(server.get(), Signal.HUP)) {
+        if (!configuration.signalReload(server.get())) {
             return new OperationResult.Failed("the server can't be signalled to reload");
         }
         callbacks.unlessRoleChanges("on_reload", target.remote());

@@ -241,10 +241,15 @@ class SyncIT {
     @Order(5)
     void inStrictModeCommitsWaitUntilThereIsAStandby() throws Exception {
         TestNode leader = leader();
-        configure("{\"synchronous_mode_strict\": true}");
         for (TestNode other : cluster.others(leader)) {
             other.killAll();
         }
+        Await.until(
+                "no standby is left that strict mode would keep",
+                SOON,
+                () -> leader.query("SHOW synchronous_standby_names").isEmpty(),
+                () -> cluster.describe());
+        configure("{\"synchronous_mode_strict\": true}");
         Await.until(
                 "a demand that nobody can meet",
                 SOON,

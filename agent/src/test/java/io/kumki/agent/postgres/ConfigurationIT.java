@@ -6,9 +6,12 @@ import static io.kumki.agent.postgres.ServerFixture.expectDone;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.kumki.agent.config.PostgresConfig;
+import io.kumki.agent.linux.SystemCalls;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.settings.OverriddenParameters;
@@ -20,11 +23,15 @@ import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.Postmaster;
 import io.kumki.ha.model.LocalServer.Slot;
+import io.kumki.ha.model.LocalServer.SyncSetting;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.SlotChange;
 import io.kumki.ha.model.StandbyTarget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -38,6 +45,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ConfigurationIT {
+
+    private static final int SIGCONT = 18;
+    private static final int SIGSTOP = 19;
 
     private ServerFixture pg;
 
@@ -71,6 +81,111 @@ class ConfigurationIT {
 
         assertThat(pg.observe().pendingRestart()).isEmpty();
         assertThat(pg.query("SHOW max_connections")).isEqualTo("120");
+    }
+
+    @Test
+    void aLineThatTheServerRefusesStopsNoReloadAndIsReported() throws IOException {
+        Path base = pg.config.files().dataDir().resolve("postgresql.base.conf");
+        Path auto = base.resolveSibling("postgresql.auto.conf");
+        String good = Files.readString(base);
+        Files.writeString(base, good + "work_mem = 6MB\ntemp_file_limit = 1GB\n");
+        await(pg.server.reload());
+        String wrong = good + "work_mem = '7MB\ntemp_file_limit = 2GB\nwork_mme = 8MB\n";
+        Files.writeString(base, wrong);
+        Files.writeString(auto, "jti = off\n", StandardOpenOption.APPEND);
+
+        for (String names : List.of("a", "b", "")) {
+            expectDone(pg.server.setSynchronousStandbyNames(Optional.of(names)));
+
+            assertThat(pg.query("SHOW synchronous_standby_names")).isEqualTo(names);
+            assertThat(pg.query("SHOW work_mem")).as("the value in force").isEqualTo("6MB");
+            assertThat(pg.query("SHOW temp_file_limit")).isEqualTo("2GB");
+        }
+        long first = good.lines().count() + 1;
+        assertThat(pg.server.parameterProblems())
+                .satisfiesExactly(
+                        one ->
+                                assertThat(one)
+                                        .contains("line " + first + " of postgresql.base.conf"),
+                        one ->
+                                assertThat(one)
+                                        .contains(
+                                                "line " + (first + 2) + " of postgresql.base.conf",
+                                                "work_mme"),
+                        one -> assertThat(one).contains("line 3 of postgresql.auto.conf"));
+        assertThat(base).hasContent(wrong);
+
+        Files.writeString(base, good + "work_mem = 7MB\n");
+        pg.sql("ALTER SYSTEM RESET ALL");
+        pg.sql("SELECT pg_reload_conf()");
+
+        await().untilAsserted(() -> {
+            pg.observe();
+            assertThat(pg.query("SHOW work_mem")).isEqualTo("7MB");
+            assertThat(pg.server.parameterProblems()).isEmpty();
+        });
+    }
+
+    @Test
+    void aParameterThatOnlyTheInstalledProgramKnowsWaitsForTheRestart() throws IOException {
+        PostgresConfig.Files files = pg.config.files();
+        Path newer = pg.home.resolve("newer-postgres");
+        Files.writeString(
+                newer,
+                "#!/bin/sh\ncase \"$*\" in *kumki-parameters-*) exit 0;; esac\nexec %s \"$@\"\n"
+                        .formatted(new PgPrograms(() -> files).path("postgres")));
+        Files.setPosixFilePermissions(newer, PosixFilePermissions.fromString("rwx------"));
+
+        await(
+                pg.server.applyConfiguration(
+                        ServerFixture.changed(
+                                pg.config(Map.of("of_a_later_release", "on", "work_mem", "5MB")),
+                                pg.config.listen(),
+                                new PostgresConfig.Files(
+                                        files.dataDir(),
+                                        files.configDir(),
+                                        files.binDir(),
+                                        Map.of("postgres", newer.toString()),
+                                        files.configBaseName(),
+                                        files.customConf(),
+                                        files.pgpass()),
+                                pg.config.sockets(),
+                                pg.config.pgHba(),
+                                pg.config.pgIdent())));
+        expectDone(pg.server.setSynchronousStandbyNames(Optional.of("a")));
+
+        assertThat(pg.query("SHOW work_mem")).isEqualTo("5MB");
+        assertThat(pg.observe().pendingRestart()).containsOnlyKeys("of_a_later_release");
+        assertThat(pg.server.parameterProblems()).isEmpty();
+    }
+
+    @Test
+    void onlyACheckpointerThatHasRunCountsAsOneThatHasReadTheStandbys() throws Exception {
+        long checkpointer =
+                Long.parseLong(
+                        pg.query(
+                                "SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'"));
+        await().until(() -> sync().checkpointer() == Checkpointer.IDLE);
+        SystemCalls.kill(checkpointer, SIGSTOP);
+        try {
+            expectDone(pg.server.setSynchronousStandbyNames(Optional.of("a")));
+            for (int look = 0; look < 3; look++) {
+                assertThat(sync()).isEqualTo(new SyncSetting("a", Checkpointer.IDLE));
+            }
+        } finally {
+            SystemCalls.kill(checkpointer, SIGCONT);
+        }
+        await().until(() -> sync().checkpointer() == Checkpointer.HAS_READ);
+
+        // as after the agent's death between its write and its signal
+        Path conf = pg.config.files().dataDir().resolve("postgresql.conf");
+        Files.writeString(conf, Files.readString(conf).replace("names = 'a'", "names = 'b'"));
+
+        assertThat(sync()).isEqualTo(new SyncSetting("a", Checkpointer.IDLE).withWritten("b"));
+    }
+
+    private SyncSetting sync() {
+        return pg.observe().answer().orElseThrow().info().sync();
     }
 
     @Test

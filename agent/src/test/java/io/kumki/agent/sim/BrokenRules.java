@@ -1,7 +1,5 @@
 package io.kumki.agent.sim;
 
-import java.util.function.UnaryOperator;
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
@@ -16,6 +14,7 @@ import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.SyncSetting;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.LocalServer.UnfinishedWork;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.PeerAnswer;
@@ -27,6 +26,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /** The real rules with one thing wrong, to show that the simulation can fail. */
 final class BrokenRules {

@@ -114,8 +114,11 @@ final class Observation {
                         VERSION,
                         senders,
                         new LocalServer.SyncSetting(
-                                server.syncNames(), server.workload().checkpointer())
-                                .withWritten(server.syncNames().isEmpty() || server.refusesReloads() ? "" : server.writtenNames()),
+                                        server.syncNames(), server.workload().checkpointer())
+                                .withWritten(
+                                        server.syncNames().isEmpty() || server.refusesReloads()
+                                                ? ""
+                                                : server.writtenNames()),
                         server.memoryTime(),
                         Optional.empty());
         if (server.primary()) {

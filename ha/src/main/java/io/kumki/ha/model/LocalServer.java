@@ -402,7 +402,7 @@ public record LocalServer(
         public enum Sync {
             NONE,
             /**
-             * The slot has the {@code failover} option, on a server that doesn't synchronise slots.
+             * The slot has the {@code failover} option, and isn't PostgreSQL's copy on a standby.
              */
             FAILOVER,
             /** PostgreSQL's copy on a standby. */

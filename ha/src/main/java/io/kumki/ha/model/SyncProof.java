@@ -13,9 +13,8 @@ import java.util.Optional;
  *
  * <ol>
  *   <li>The server shows the value, and its files have the same.
- *   <li>Later that is still so, the checkpointer has read it, and every
- *       sender's priority fits. The end of the WAL at that moment is the baseline. Every later
- *       commit waits as required.
+ *   <li>Later that is still so, the checkpointer has read it, and every sender's priority fits. The
+ *       end of the WAL at that moment is the baseline. Every later commit waits as required.
  *   <li>As many standbys as are demanded have everything up to the baseline: then it is settled.
  * </ol>
  *

@@ -1,7 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
-import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -10,6 +8,8 @@ import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.keys.EtcdRollback;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.SyncSetting;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.SyncMemory;

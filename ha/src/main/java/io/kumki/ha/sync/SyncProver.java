@@ -1,9 +1,9 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
-import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.SyncSetting;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.SyncProof;
 import java.util.Optional;
 

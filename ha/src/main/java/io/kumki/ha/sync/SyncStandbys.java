@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import java.util.Map;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Lsn;
@@ -12,6 +11,7 @@ import io.kumki.ha.model.LocalServer.Sender;
 import io.kumki.ha.model.Situation;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -113,7 +113,9 @@ public final class SyncStandbys {
         Map<MemberName, Member> members = s.cluster().members();
         List<MemberName> names = new ArrayList<>(members.keySet());
         if (s.server().answer().orElse(null) instanceof Answer.Primary primary) {
-            primary.info().senders().forEach(sender -> listed(primary, sender).ifPresent(names::add));
+            primary.info()
+                    .senders()
+                    .forEach(sender -> listed(primary, sender).ifPresent(names::add));
             names.removeIf(name -> !doubtful(s, primary, name).isEmpty());
         }
         names.removeIf(name ->

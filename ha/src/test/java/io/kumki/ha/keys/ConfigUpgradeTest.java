@@ -1,6 +1,5 @@
 package io.kumki.ha.keys;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static io.kumki.ha.Situations.leader;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
@@ -13,6 +12,7 @@ import io.kumki.ha.model.Action;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.ServerInfo;
 import io.kumki.ha.model.LocalServer.SyncSetting;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.Situation;
 import java.util.List;
 import java.util.Map;

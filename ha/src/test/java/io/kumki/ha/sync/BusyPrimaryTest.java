@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.Lsn;
@@ -12,6 +11,7 @@ import io.kumki.ha.model.Action;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.Sender;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Situation;
 import java.time.Duration;
@@ -217,7 +217,9 @@ class BusyPrimaryTest {
                         "started",
                         150004,
                         List.of(senders),
-                        new LocalServer.SyncSetting(names, checkpointerIdle ? Checkpointer.HAS_READ : Checkpointer.BUSY),
+                        new LocalServer.SyncSetting(
+                                names,
+                                checkpointerIdle ? Checkpointer.HAS_READ : Checkpointer.BUSY),
                         "",
                         Optional.empty()),
                 9,

@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static io.kumki.ha.sync.SyncStandbysTest.primary;
 import static io.kumki.ha.sync.SyncStandbysTest.sender;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +9,7 @@ import io.kumki.dcs.cluster.WaitLimit;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.sync.SyncSteps.Step;
 import java.time.Duration;
 import java.util.List;
@@ -146,7 +146,11 @@ class SiteChoiceTest {
                                 150004,
                                 idle.info().senders(),
                                 new LocalServer.SyncSetting(
-                                        "n2", "n2", Checkpointer.HAS_READ, idle.info().sync().confirmation(), false),
+                                        "n2",
+                                        "n2",
+                                        Checkpointer.HAS_READ,
+                                        idle.info().sync().confirmation(),
+                                        false),
                                 "",
                                 Optional.empty()),
                         idle.timeline(),

@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static io.kumki.ha.Situations.leader;
 import static io.kumki.ha.Situations.standby;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import io.kumki.ha.model.LocalServer.SyncSetting;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.OperatorCommand;

@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.ClusterStatus;
@@ -9,8 +8,10 @@ import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.Situation;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
@@ -38,10 +39,19 @@ class StrictNamesTest {
     }
 
     @Test
-    void aStandbyWithoutItsAgentStillConfirms() {
+    void aMemberWithTheTagNosyncCannotConfirm() {
+        Tags nosync = Tags.of(Map.of("nosync", true));
+        var listed = primary("ANY 1 (" + SyncDemand.PLACEHOLDER + ",n2,n3)", sender("n3", "n3"));
+
+        assertThat(setting(Situations.leader().member("n3", "replica", nosync).answers(listed)))
+                .endsWith(",n2)");
+    }
+
+    @Test
+    void aStandbyWithUnknownTagsIsNotAdded() {
         ClusterStatus retains = new ClusterStatus(Optional.empty(), new TreeMap<>(), List.of("n3"));
 
-        assertThat(setting(Situations.leader().without("n3").status(retains))).endsWith(",n2,n3)");
+        assertThat(setting(Situations.leader().without("n3").status(retains))).endsWith(",n2)");
     }
 
     @ParameterizedTest

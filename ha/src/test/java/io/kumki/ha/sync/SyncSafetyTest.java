@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -9,6 +8,7 @@ import io.kumki.ha.Situations;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.SyncMemory;
 import io.kumki.ha.model.SyncProof;

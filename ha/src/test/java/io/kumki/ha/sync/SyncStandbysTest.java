@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
@@ -11,6 +10,7 @@ import io.kumki.ha.model.Confirmation;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.Sender;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.SyncMemory;
@@ -293,7 +293,9 @@ class SyncStandbysTest {
 
         Looks(String mode, Confirmation confirmation, String inForce) {
             leader = Situations.leader().set("synchronous_mode", mode);
-            setting = new LocalServer.SyncSetting(inForce, Checkpointer.BUSY).withConfirmation(confirmation);
+            setting =
+                    new LocalServer.SyncSetting(inForce, Checkpointer.BUSY)
+                            .withConfirmation(confirmation);
         }
 
         String wanted(int second, long standbyAt, long primaryAt) {
@@ -422,7 +424,8 @@ class SyncStandbysTest {
                         "2026-01-01 00:00:00.000000+00:00",
                         150004,
                         rows,
-                        new LocalServer.SyncSetting("", "", Checkpointer.BUSY, confirmation, commitsWait),
+                        new LocalServer.SyncSetting(
+                                "", "", Checkpointer.BUSY, confirmation, commitsWait),
                         "",
                         Optional.empty()),
                 2,

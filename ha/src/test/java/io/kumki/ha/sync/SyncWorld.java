@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
@@ -8,6 +7,7 @@ import io.kumki.ha.Situations;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Situation;
 import java.time.Duration;
@@ -390,7 +390,11 @@ final class SyncWorld {
                         started,
                         150004,
                         senders,
-                        new LocalServer.SyncSetting(names, checkpointerKnows.equals(names) ? Checkpointer.HAS_READ : Checkpointer.IDLE),
+                        new LocalServer.SyncSetting(
+                                names,
+                                checkpointerKnows.equals(names)
+                                        ? Checkpointer.HAS_READ
+                                        : Checkpointer.IDLE),
                         "",
                         Optional.empty());
         return s.answers(new Answer.Primary(info, 2, new Lsn(end), List.of()))

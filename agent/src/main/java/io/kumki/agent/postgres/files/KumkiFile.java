@@ -72,6 +72,11 @@ public enum KumkiFile {
             Place.INSIDE,
             "Your own `postgresql.conf`, which the generated one includes.",
             "no"),
+    SUBSTITUTE_CONFIGURATION(
+            "kumki-substitute.conf",
+            Place.INSIDE,
+            "The valid lines of your own configuration files, for reloads while PostgreSQL refuses those files.",
+            "yes, while the server is stopped"),
     CONFIGURATION_COPY(
             "*.conf.backup",
             Place.INSIDE,

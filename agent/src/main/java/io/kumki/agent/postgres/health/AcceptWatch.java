@@ -1,7 +1,5 @@
 package io.kumki.agent.postgres.health;
 
-import java.util.OptionalLong;
-import java.util.Optional;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.LocalAddress;
@@ -14,8 +12,9 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -103,10 +102,15 @@ final class AcceptWatch {
             ByteBuffer said = ByteBuffer.allocate(LONGEST_ERROR);
             channel.read(said);
             // the error has the first protocol's form: "E", the text, and a zero
-            return Optional.of(said.position() > 1 && said.get(0) == 'E'
-                    ? new String(said.array(), 1, said.position() - 1, StandardCharsets.UTF_8)
-                            .trim()
-                    : "");
+            return Optional.of(
+                    said.position() > 1 && said.get(0) == 'E'
+                            ? new String(
+                                            said.array(),
+                                            1,
+                                            said.position() - 1,
+                                            StandardCharsets.UTF_8)
+                                    .trim()
+                            : "");
         } catch (IOException e) {
             LOG.atDebug()
                     .addKeyValue("error", e.toString())

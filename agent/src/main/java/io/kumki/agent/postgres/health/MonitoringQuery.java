@@ -1,6 +1,5 @@
 package io.kumki.agent.postgres.health;
 
-import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.agent.postgres.files.SlotMarkFile;
 import io.kumki.agent.postgres.settings.RecoverySettings;
 import io.kumki.agent.postgres.sql.ConnInfo;
@@ -13,6 +12,7 @@ import io.kumki.ha.model.LocalServer.Sender;
 import io.kumki.ha.model.LocalServer.ServerInfo;
 import io.kumki.ha.model.LocalServer.Slot;
 import io.kumki.ha.model.LocalServer.SyncSetting;
+import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import java.io.IOException;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -58,7 +58,7 @@ public final class MonitoringQuery {
     private static final String SLOT_SYNC =
             """
             , 'sync', CASE WHEN r.recovery AND synced THEN 'SYNCED'
-              WHEN r.recovery AND slot_type = 'logical'
+              WHEN r.recovery AND slot_type = 'logical' AND NOT failover
                 AND current_setting('sync_replication_slots')::boolean THEN 'UNSYNCED'
               WHEN failover THEN 'FAILOVER' ELSE 'NONE' END
             """;
@@ -146,7 +146,7 @@ public final class MonitoringQuery {
                                 synced,
                                 IN_TRANSACTION,
                                 SlotMarkFile.SQL,
- WAITS_FOR_WORK);
+                                WAITS_FOR_WORK);
     }
 
     /**
@@ -168,7 +168,7 @@ public final class MonitoringQuery {
             Optional<Duration> clockAhead,
             long watchedPid,
             boolean archives,
- String loadTime) {
+            String loadTime) {
 
         /** A copy with another answer. */
         Reading with(Answer other) {
@@ -179,7 +179,8 @@ public final class MonitoringQuery {
                     receiverConninfo,
                     clockAhead,
                     watchedPid,
-                    archives, loadTime);
+                    archives,
+                    loadTime);
         }
     }
 
@@ -224,7 +225,9 @@ public final class MonitoringQuery {
                         new SyncSetting(
                                 text(row, "sync_names"),
                                 text(row, "sync_names"),
-                                row.getBoolean("checkpointer_idle") ? Checkpointer.IDLE : Checkpointer.BUSY,
+                                row.getBoolean("checkpointer_idle")
+                                        ? Checkpointer.IDLE
+                                        : Checkpointer.BUSY,
                                 confirmation,
                                 row.getBoolean("commits_wait")),
                         text(row, "memory_start"),
@@ -239,7 +242,8 @@ public final class MonitoringQuery {
                     Optional.empty(),
                     Optional.empty(),
                     row.getLong("watched_pid"),
-                    row.getBoolean("archives"), text(row, "loaded"));
+                    row.getBoolean("archives"),
+                    text(row, "loaded"));
         }
         Optional<String> receiverConninfo = Optional.ofNullable(row.getString("receiver_conninfo"));
         int receiverTimeline = row.getInt("receiver_timeline");
@@ -264,7 +268,8 @@ public final class MonitoringQuery {
                 receiverConninfo,
                 clockAhead(row),
                 row.getLong("watched_pid"),
-                row.getBoolean("archives"), text(row, "loaded"));
+                row.getBoolean("archives"),
+                text(row, "loaded"));
     }
 
     private static Optional<Duration> clockAhead(ResultSet row) throws SQLException {

@@ -39,7 +39,11 @@ final class AccessRuleWatch {
     private final Heartbeat heartbeat;
     private volatile Optional<String> refusedRule = Optional.empty();
 
-    AccessRuleWatch(ServerSetup installation, ServerProcess process, ConfigFiles files, Heartbeat heartbeat) {
+    AccessRuleWatch(
+            ServerSetup installation,
+            ServerProcess process,
+            ConfigFiles files,
+            Heartbeat heartbeat) {
         this.installation = installation;
         this.process = process;
         this.files = files;

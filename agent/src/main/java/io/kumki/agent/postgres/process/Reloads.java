@@ -97,7 +97,8 @@ final class Reloads {
                 if (refused.lines().isEmpty()) {
                     break;
                 }
-                refused.lines().forEach(line -> found.add(new LeftOut(server, line, modified(line))));
+                refused.lines()
+                        .forEach(line -> found.add(new LeftOut(server, line, modified(line))));
                 refused.leaveOut(installation);
             }
             unchecked = false;

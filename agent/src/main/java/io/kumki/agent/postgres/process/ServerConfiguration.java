@@ -11,7 +11,6 @@ import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.data.ConfigBackups;
 import io.kumki.agent.postgres.rejoin.data.UnfinishedMarker;
-import io.kumki.agent.postgres.settings.BootstrapAccess;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.ConfigFiles.Role;
 import io.kumki.agent.postgres.settings.OverriddenParameters;
@@ -26,7 +25,6 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -155,7 +153,8 @@ public final class ServerConfiguration {
             accessRules.forget();
             write(true);
         }
-        return accessRules.refusedRule()
+        return accessRules
+                .refusedRule()
                 .filter(_ -> !installation.foreignRules().isEmpty())
                 .map(rule ->
                         new OperationResult.Failed(

@@ -210,7 +210,8 @@ public final class ServerSetup {
     }
 
     /** Logs each new problem. */
-    private static void replace(AtomicReference<List<String>> known, List<String> found, String message) {
+    private static void replace(
+            AtomicReference<List<String>> known, List<String> found, String message) {
         List<String> before = known.getAndSet(List.copyOf(found));
         found.stream()
                 .filter(problem -> !before.contains(problem))

@@ -20,7 +20,7 @@ class AccessProblemsTest {
     /** PostgreSQL loads such a file. */
     @Test
     void aRuleThatCannotMatchKeepsNoOtherOut() {
-        assertThat(ServerConfiguration.accessProblems(List.of(REMARK)))
+        assertThat(AccessRuleWatch.accessProblems(List.of(REMARK)))
                 .containsExactly(
                         "pg_hba: line 3 of the file: hostssl record cannot match; this rule can't"
                                 + " match, all others are in force");
@@ -28,7 +28,7 @@ class AccessProblemsTest {
 
     @Test
     void oneThatCannotBeReadKeepsTheFileOut() {
-        assertThat(ServerConfiguration.accessProblems(List.of(REFUSED, REMARK)))
+        assertThat(AccessRuleWatch.accessProblems(List.of(REFUSED, REMARK)))
                 .hasSize(2)
                 .allSatisfy(
                         told -> assertThat(told).contains("the rules before stay in force until"));

@@ -31,16 +31,15 @@ class ProgramsTest {
     private static final Path NOWHERE = Path.of("/no/such/directory");
 
     private static final PgPrograms PROGRAMS =
-            new PgPrograms(
-                    () ->
-                            new PostgresConfig.Files(
-                                    NOWHERE,
-                                    NOWHERE,
-                                    Optional.empty(),
-                                    Map.of(),
-                                    "postgresql",
-                                    Optional.empty(),
-                                    NOWHERE));
+            new PgPrograms(() ->
+                    new PostgresConfig.Files(
+                            NOWHERE,
+                            NOWHERE,
+                            Optional.empty(),
+                            Map.of(),
+                            "postgresql",
+                            Optional.empty(),
+                            NOWHERE));
 
     private static ProgramCall shell(String script) {
         return ProgramCall.of(List.of("/bin/sh", "-c", script));
