@@ -49,7 +49,12 @@ final class DemoClients {
                                         node.restPort(),
                                         0))
                         .toList();
-        // relative, because the full path may be too long for a socket
+        // a link, because the full path may be too long for a socket
+        Path temporary = Files.createTempDirectory("kumki");
+        Path link =
+                Files.createSymbolicLink(temporary.resolve("demo"), cluster.home.toAbsolutePath());
+        temporary.toFile().deleteOnExit();
+        link.toFile().deleteOnExit();
         Path file =
                 Files.writeString(
                         cluster.home.resolve("haproxy.cfg"),
@@ -57,12 +62,11 @@ final class DemoClients {
                                         members,
                                         "127.0.0.1:" + writePort,
                                         "127.0.0.1:" + readPort,
-                                        "unix@haproxy")
+                                        link + "/haproxy")
                                 .text());
         haproxy =
                 Optional.of(
                         new ProcessBuilder("haproxy", "-db", "-f", file.toString())
-                                .directory(cluster.home.toFile())
                                 .redirectErrorStream(true)
                                 .redirectOutput(cluster.home.resolve("haproxy.log").toFile())
                                 .start());

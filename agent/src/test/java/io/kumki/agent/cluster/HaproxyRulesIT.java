@@ -154,11 +154,7 @@ class HaproxyRulesIT {
     void fullPortsMakeOnlyTheExtraClientsWait() throws IOException {
         Socket session =
                 start(file ->
-                        TestHaproxy.changed(
-                                TestHaproxy.changed(
-                                        file, "maxconn 4000", "maxconn 10\n    backlog 100"),
-                                "maxconn 12300",
-                                "maxconn 35"));
+                        TestHaproxy.changed(file, "maxconn 4000", "maxconn 10\n    backlog 100"));
         for (int i = 0; i < 20; i++) {
             open(haproxy.writePort);
             open(haproxy.readPort);
@@ -174,6 +170,47 @@ class HaproxyRulesIT {
     }
 
     @Test
+    void tooFewOpenFilesRefuseOnlyTheExtraClients() throws IOException {
+        Socket session =
+                start(
+                        List.of("prlimit", "--nofile=1024", program.toString()),
+                        UnaryOperator.identity());
+        a.replica = 200;
+        a.document = "{\"state\": \"running\", \"role\": \"replica\"}";
+        b.awaitChecks(4);
+        awaitReadsFrom("a");
+        List<Integer> ports = List.of(haproxy.writePort, haproxy.readPort, haproxy.pooledPort);
+        List<Socket> admitted = new ArrayList<>();
+        // a client needs two files
+        for (int i = 0; i < 600; i++) {
+            Socket client = open(ports.get(i % ports.size()));
+            if (server(client).equals(ENDED)) {
+                client.close();
+            } else {
+                admitted.add(client);
+            }
+        }
+        assertThat(admitted).as(haproxy::log).hasSizeBetween(250, 512);
+        assertThat(admitted.stream().map(Socket::getPort)).containsAll(ports);
+
+        b.awaitChecks(4);
+        assertThat(server(session)).isEqualTo("b");
+        for (Socket client : admitted) {
+            assertThat(server(client)).as(haproxy::log).isNotEqualTo(ENDED);
+        }
+
+        // the checks still find a new primary, and the room of the old sessions returns
+        b.primary = 503;
+        a.primary = 200;
+        awaitEnd(session);
+        Await.until(
+                "writes to a",
+                TestCluster.HEALTHY,
+                () -> server(open(haproxy.writePort)).equals("a"),
+                haproxy::log);
+    }
+
+    @Test
     void noClientReachesAMemberWithoutAHealthCheck() throws IOException {
         a.nextDelayMillis.set(700);
         Socket session =
@@ -186,7 +223,11 @@ class HaproxyRulesIT {
 
     /** Returns a session on the primary. */
     private Socket start(UnaryOperator<String> edit) throws IOException {
-        haproxy = new TestHaproxy(program, home, List.of(a.target, b.target), edit);
+        return start(List.of(program.toString()), edit);
+    }
+
+    private Socket start(List<String> command, UnaryOperator<String> edit) throws IOException {
+        haproxy = new TestHaproxy(command, home, List.of(a.target, b.target), edit);
         Socket session = open(haproxy.writePort);
         assertThat(server(session)).as(haproxy::log).isEqualTo("b");
         return session;

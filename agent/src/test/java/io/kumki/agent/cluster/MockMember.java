@@ -8,12 +8,14 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * An agent with chosen answers, and a server that answers each message with the member's name of
- * one letter.
+ * one letter. That server also passes the check of a pooler.
  */
 final class MockMember {
 
     /** The agent closes the connection instead of answering. */
     static final int SILENT = 0;
+
+    private static final int POOLER_CHECK_BYTES = 8;
 
     final HaproxyFile.Target target;
     final AtomicLong nextDelayMillis = new AtomicLong(1);
@@ -28,7 +30,11 @@ final class MockMember {
         int server =
                 vertx.createNetServer()
                         .connectHandler(socket ->
-                                socket.handler(_ -> socket.write(name))
+                                socket.handler(message ->
+                                                socket.write(
+                                                        message.length() == POOLER_CHECK_BYTES
+                                                                ? "N"
+                                                                : name))
                                         .exceptionHandler(_ -> socket.close()))
                         .listen(0, "127.0.0.1")
                         .await()

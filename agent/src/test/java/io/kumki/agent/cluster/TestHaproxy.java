@@ -33,7 +33,7 @@ final class TestHaproxy implements AutoCloseable {
     TestHaproxy(TestCluster cluster, List<Integer> poolers, UnaryOperator<String> edit)
             throws IOException {
         this(
-                PROGRAM,
+                List.of(PROGRAM.toString()),
                 cluster.home(),
                 cluster.nodes.stream()
                         .map(node ->
@@ -50,7 +50,10 @@ final class TestHaproxy implements AutoCloseable {
     }
 
     TestHaproxy(
-            Path program, Path home, List<HaproxyFile.Target> members, UnaryOperator<String> edit)
+            List<String> command,
+            Path home,
+            List<HaproxyFile.Target> members,
+            UnaryOperator<String> edit)
             throws IOException {
         String base = home + "/haproxy" + writePort;
         String text =
@@ -60,7 +63,7 @@ final class TestHaproxy implements AutoCloseable {
         Path file = Files.writeString(Path.of(base + ".cfg"), edit.apply(text));
         log = Path.of(base + ".log");
         process =
-                new ProcessBuilder(program.toString(), "-db", "-f", file.toString())
+                new ProcessBuilder(Tools.with(command, "-db", "-f", file.toString()))
                         .redirectErrorStream(true)
                         .redirectOutput(log.toFile())
                         .start();

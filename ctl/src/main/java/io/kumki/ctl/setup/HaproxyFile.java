@@ -33,6 +33,19 @@ public final class HaproxyFile {
                 hold other 24d
             """;
 
+    /** The rules of each clients' port. {@code %ac} is the number of all open connections. */
+    private static final String ADMISSION =
+            """
+                tcp-request connection set-var-fmt(sess.open) %ac
+                tcp-request connection reject if { var(sess.open),sub(proc.room) -m int gt 0 }
+            """;
+
+    /** A member has two checks at a time. Each passes through two of HAProxy's own listeners. */
+    private static final int CHECKS_PER_MEMBER = 2;
+
+    /** For each HTTP listener, besides the checks. */
+    private static final int SPARE_CONNECTIONS = 20;
+
     private HaproxyFile() {}
 
     /**
@@ -47,8 +60,13 @@ public final class HaproxyFile {
         Template file = new Template("haproxy.cfg");
         List.of("heading", "global", "resolver", "owner", "lag", "pooled", "tls")
                 .forEach(place -> file.with(place, ""));
+        int checks = CHECKS_PER_MEMBER * members.size();
         return file.with("write", write)
                 .with("read", read)
+                .with("admission", ADMISSION)
+                .with("checks", checks + SPARE_CONNECTIONS)
+                // the spare part also covers compose's pages, and clients that are being refused
+                .with("reserve", 2 * checks + 3 * SPARE_CONNECTIONS)
                 .with("sockets", sockets)
                 .with("servers", servers(members, Target::server, ""))
                 .with("agents", servers(members, Target::agent, " tcp-ut 1s"));
@@ -59,13 +77,21 @@ public final class HaproxyFile {
         return "\n"
                 + new Template("haproxy-pooled.cfg")
                         .with("bind", bind)
+                        .with("admission", ADMISSION)
                         .with("servers", servers(members, Target::pooler, ""))
                         .text();
     }
 
     /** The text for the place {@code tls}. */
     public static String tls(String authorities) {
-        return "    default-server ssl verify required ca-file " + authorities;
+        return """
+                   default-server ssl verify required ca-file %s
+               .if version_atleast(3.3)
+                   # Otherwise the agent's certificate must have the member's name.
+                   default-server no-sni-auto
+               .endif\
+               """
+                .formatted(authorities);
     }
 
     /**

@@ -83,22 +83,6 @@ class ClusterDirectoryTest {
     }
 
     @Test
-    void fullPortsLeaveRoomForTheChecks() throws Exception {
-        place.init();
-
-        List<Integer> limits =
-                Files.readAllLines(place.directory().resolve("clients/haproxy.cfg")).stream()
-                        .filter(line -> line.startsWith("    maxconn "))
-                        .map(line -> Integer.valueOf(line.strip().substring("maxconn ".length())))
-                        .toList();
-
-        // all of HAProxy, each of three ports, and each of three listeners for the checks
-        assertThat(limits).hasSize(3);
-        assertThat(limits.get(1)).as("what one port takes in 0.6.0").isGreaterThanOrEqualTo(4000);
-        assertThat(limits.getFirst()).isGreaterThan(3 * limits.get(1) + 3 * limits.get(2));
-    }
-
-    @Test
     void theLimitOfTheLagIsCheckedAndOutlastsChanges() throws Exception {
         String init = "init shop pg-1=10.0.0.1 --no-backups --max-read-lag ";
         assertThat(place.run(init + "16mb").err())

@@ -32,12 +32,13 @@ class EarlierManualIT {
      * An intended difference.
      *
      * @param pattern matches a fact that only this build has (+), or only that release (-)
-     * @param occasion {@link #NEW} or {@link #RENEWAL}
+     * @param occasion {@link #NEW}, {@link #RENEWAL} or {@link #ALWAYS}
      */
     private record Difference(String pattern, String occasion, String reason) {}
 
     private static final String NEW = "a new cluster";
     private static final String RENEWAL = "a renewal";
+    private static final String ALWAYS = "";
 
     private static final List<Difference> INTENDED =
             List.of(
@@ -48,7 +49,11 @@ class EarlierManualIT {
                     new Difference(
                             "-(haproxy pooled |connections.env \\w*POOLER_).*",
                             NEW,
-                            "a cluster has poolers only on request"));
+                            "a cluster has poolers only on request"),
+                    new Difference(
+                            "\\+haproxy open_files leads to own .*",
+                            ALWAYS,
+                            "HAProxy reads its own limit of connections"));
 
     @TempDir private Path home;
 
