@@ -1,6 +1,8 @@
 package io.kumki.ctl.install.wayout;
 
+import io.kumki.common.versions.Version;
 import io.kumki.ctl.console.CtlException;
+import io.kumki.ctl.install.system.LocalProgram;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.session.Waiting;
 import io.kumki.ctl.setup.Disk;
@@ -24,6 +26,7 @@ import java.util.function.BooleanSupplier;
  */
 record ForcedEtcdStart(Path settings, Path data, Path log) {
     private static final Duration LIMIT = Duration.ofSeconds(60);
+    private static final Version LAST_WITH_SNAPSHOT_FILES = Version.of(3, 7);
 
     /**
      * @param program a shell's words that start etcd as its user
@@ -62,12 +65,18 @@ record ForcedEtcdStart(Path settings, Path data, Path log) {
                     .join()
                     .destroyForcibly();
         }
-        if (!works
-                || Disk.entries(data.resolve("member/snap")).stream()
-                        .noneMatch(file -> file.toString().endsWith(".snap"))) {
+        if (!works || lacksSnapshot(program)) {
             throw new CtlException(
                     "etcd doesn't start alone. See %s. If its data is damaged, move %s away, and repeat this command"
                             .formatted(log, data));
         }
+    }
+
+    private boolean lacksSnapshot(String program) throws IOException {
+        return Disk.entries(data.resolve("member/snap")).stream()
+                        .noneMatch(file -> file.toString().endsWith(".snap"))
+                && Version.in(LocalProgram.require("sh", "-c", program + " --version"))
+                        .filter(version -> version.isNewerThan(LAST_WITH_SNAPSHOT_FILES))
+                        .isEmpty();
     }
 }

@@ -1,6 +1,7 @@
 package io.kumki.ctl.install.wayout;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -94,6 +95,22 @@ class ForcedEtcdStartIT {
         assertThat(added.answer("get a z").path("kvs"))
                 .hasSize(2)
                 .isEqualTo(survivor.answer("get a z").path("kvs"));
+    }
+
+    /** By its changelog, etcd 3.8 writes no such file. */
+    @Test
+    void onlyAnEtcdThatWritesSnapshotFilesMustHaveOne() throws IOException {
+        Path etcd =
+                Files.writeString(
+                        home.resolve("etcd"),
+                        "[ -z \"$2\" ] || exec echo etcd Version: $1\nexec sleep 60\n");
+        ForcedEtcdStart start =
+                new ForcedEtcdStart(
+                        Files.createFile(home.resolve("a.env")), home, home.resolve("forced.log"));
+
+        start.run("sh " + etcd + " 3.8.0", () -> true, session());
+        assertThatThrownBy(() -> start.run("sh " + etcd + " 3.7.5", () -> true, session()))
+                .hasMessageContaining("doesn't start alone");
     }
 
     private void configure(Server server, List<Server> all, String state) throws IOException {
