@@ -21,7 +21,7 @@ services:
       ETCD_PEER_TRUSTED_CA_FILE: /run/secrets/etcd-ca.crt
       ETCD_PEER_CERT_FILE: /run/secrets/etcd.crt
       ETCD_PEER_KEY_FILE: /run/secrets/etcd.key
-      # The certificate has names, and a peer connects from its container's address.
+      # The certificate has names, and a peer connects from its container's address. etcd.sh gives this setting the name that its etcd knows.
       ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION: "true"
       ETCDCTL_CACERT: /run/secrets/etcd-ca.crt
       ETCDCTL_CERT: /run/secrets/etcd.crt

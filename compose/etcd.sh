@@ -22,4 +22,10 @@ if [[ ! -d $ETCD_DATA_DIR/member/wal && ${ETCD_INITIAL_CLUSTER:-} == *,* ]]; the
     members=$(join_cluster "$ETCD_NAME" "$ETCD_INITIAL_ADVERTISE_PEER_URLS" compose/README.md)
     [ -z "$members" ] || export ETCD_INITIAL_CLUSTER=$members ETCD_INITIAL_CLUSTER_STATE=existing
 fi
+
+# Only the flag stays, because etcd refuses a second form of the same setting.
+if [ "${ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION:-}" = true ]; then
+    unset ETCD_{EXPERIMENTAL_,}PEER_SKIP_CLIENT_SAN_VERIFICATION
+    exec etcd "$(any_address_flag)"
+fi
 exec etcd

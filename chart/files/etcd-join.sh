@@ -1,7 +1,13 @@
 # shellcheck shell=bash
-# How an etcd server with an empty volume starts, in the chart and in compose/. The caller defines ask_others, which runs
-# etcdctl against the other servers.
+# How an etcd server starts, in the chart and in compose/. The caller defines ask_others, which runs etcdctl against the other servers.
 member() { ask_others member "$@"; }
+
+# Prints the flag that admits a peer from any address. etcd 3.6 renamed it, and 3.7 refuses its old name.
+any_address_flag() {
+    local flag=peer-skip-client-san-verification
+    [[ $(etcd --help 2>&1) == *" --$flag "* ]] || flag=experimental-$flag
+    echo "--$flag"
+}
 
 # A server that has lost its volume has also lost its votes, so it must join as a new member. This then prints the members
 # for etcd's --initial-cluster. It prints nothing if the server takes part in the cluster's first start.

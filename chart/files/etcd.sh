@@ -27,11 +27,8 @@ fi
 [ -n "$cluster" ] || for pod in "${pods[@]}"; do cluster+=${cluster:+,}$pod=https://$pod.$NAMESPACE.svc:2390; done
 
 # The certificate names the Services, but a peer connects from its pod's address.
-# etcd 3.6 renamed the flag that allows this, and 3.7 refuses its old name.
-any_address=peer-skip-client-san-verification
-[[ $(etcd --help 2>&1) == *" --$any_address "* ]] || any_address=experimental-$any_address
 exec etcd --name "$POD" --data-dir $volume/data --auto-compaction-retention 1 --listen-metrics-urls http://0.0.0.0:2381 \
     --listen-client-urls https://0.0.0.0:2389 --advertise-client-urls "https://$own:2389" \
     --listen-peer-urls https://0.0.0.0:2390 --initial-advertise-peer-urls "https://$own:2390" \
     --{,peer-}client-cert-auth --{,peer-}trusted-ca-file=$keys/etcd-ca.crt --{,peer-}cert-file=$keys/etcd.crt --{,peer-}key-file=$keys/etcd.key \
-    "--$any_address" --initial-cluster "$cluster" --initial-cluster-state "$state"
+    "$(any_address_flag)" --initial-cluster "$cluster" --initial-cluster-state "$state"

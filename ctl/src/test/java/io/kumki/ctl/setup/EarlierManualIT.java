@@ -53,7 +53,11 @@ class EarlierManualIT {
                     new Difference(
                             "\\+haproxy open_files leads to own .*",
                             ALWAYS,
-                            "HAProxy reads its own limit of connections"));
+                            "HAProxy reads its own limit of connections"),
+                    new Difference(
+                            "\\+file etc/systemd/system/etcd.service.d/peers.conf",
+                            ALWAYS,
+                            "etcd 3.6 has renamed a variable"));
 
     @TempDir private Path home;
 

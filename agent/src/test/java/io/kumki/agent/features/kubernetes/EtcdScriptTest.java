@@ -14,11 +14,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Gives the flags of the chart's {@code etcd.sh} to each version of etcd. No server starts. */
+/**
+ * Gives the flags of the chart's and compose's {@code etcd.sh} to each version of etcd. No server
+ * starts.
+ */
 @Tag("extra")
 class EtcdScriptTest {
 
     private static final String FLAG = "peer-skip-client-san-verification";
+    private static final Path SHARED = Path.of(Helm.CHART, "files/etcd-join.sh");
 
     @ParameterizedTest
     @ValueSource(strings = {"/usr/bin/etcd", "/var/tmp/kumki-etcd-new/bin/etcd"})
@@ -33,6 +37,7 @@ class EtcdScriptTest {
                         .formatted(program);
 
         assertThat(start(home, etcd)).contains(FLAG, "etcd Version: ");
+        assertThat(startInCompose(home, etcd)).contains(FLAG, "etcd Version: ");
     }
 
     /** Debian has neither 3.6, whose help has both names, nor 3.7, which has only the new one. */
@@ -42,16 +47,19 @@ class EtcdScriptTest {
         String etcd =
                 """
                 [ "$1" != --help ] || exec printf "  %%s 'false'\\n" %s
-                echo "$*"
+                echo "$* ${!ETCD_*}"
                 """
                         .formatted(known);
 
         assertThat(start(home, etcd)).contains(" --" + FLAG + " ").doesNotContain("experimental");
+        assertThat(startInCompose(home, etcd))
+                .startsWith("--" + FLAG + " ")
+                .doesNotContain("_SAN_");
     }
 
     @Test
     void dataThatIsForTheOpenPortsIsRefused(@TempDir Path home) throws Exception {
-        assertThat(run(home, "echo etcd runs", 1))
+        assertThat(run(home, chartScript(home), "echo etcd runs", 1))
                 .contains("the chart 0.7.0", "etcd.closeOldPorts=true")
                 .doesNotContain("etcd runs");
         assertThat(home.resolve("old-ports-closed")).doesNotExist();
@@ -59,20 +67,30 @@ class EtcdScriptTest {
 
     private static String start(Path home, String etcd) throws Exception {
         Files.createFile(home.resolve("old-ports-closed"));
-        return run(home, etcd, 0);
+        return run(home, chartScript(home), etcd, 0);
+    }
+
+    private static String chartScript(Path home) throws Exception {
+        String script = Files.readString(Path.of(Helm.CHART, "files/etcd.sh"));
+        assertThat(script).contains("volume=/var/lib/etcd ");
+        return Files.readString(SHARED) + script.replace("/var/lib/etcd", home.toString());
+    }
+
+    private static String startInCompose(Path home, String etcd) throws Exception {
+        String settings =
+                "export ETCD_DATA_DIR=%s/data ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION=true\n"
+                        .formatted(home);
+        String script = Files.readString(Path.of(Helm.CHART, "../compose/etcd.sh"));
+        return run(home, settings + script.replace("/opt/etcd-join.sh", SHARED.toString()), etcd, 0);
     }
 
     /** The volume has data, so the script contacts no other server. */
-    private static String run(Path home, String etcd, int code) throws Exception {
+    private static String run(Path home, String script, String etcd, int code) throws Exception {
         Files.createDirectories(home.resolve("data/member/wal"));
         Files.setPosixFilePermissions(
                 Files.writeString(home.resolve("etcd"), "#!/bin/bash\n" + etcd),
                 PosixFilePermissions.fromString("rwx------"));
-        String script = Files.readString(Path.of(Helm.CHART, "files/etcd.sh"));
-        assertThat(script).contains("volume=/var/lib/etcd ");
-        ProcessBuilder call =
-                new ProcessBuilder("bash", "-c", script.replace("/var/lib/etcd", home.toString()))
-                        .redirectErrorStream(true);
+        ProcessBuilder call = new ProcessBuilder("bash", "-c", script).redirectErrorStream(true);
         call.environment().clear();
         call.environment()
                 .putAll(

@@ -38,6 +38,9 @@ public record InstalledFiles(Path root) {
     /** A copy of the bundle, for as long as work is pending. */
     public static final Path BUNDLE = RECORD.resolve("bundle");
 
+    /** Its name sorts after that of {@link MachineFiles#ETCD_UNIT}, which drops earlier files. */
+    private static final Path ETCD_PEERS = MachineFiles.ETCD_UNIT.resolveSibling("peers.conf");
+
     private static final String CURRENT = "current";
     private static final String OWN_HEADER = "# Written by \"kumkictl install\"";
     private static final String DEBIAN_LINES = "|#.*|\\[global]|repo1-path=/var/lib/pgbackrest";
@@ -232,7 +235,13 @@ public record InstalledFiles(Path root) {
 
     public void writeEtcd(String settings) throws IOException {
         write(MachineFiles.ETCD_UNIT, new Template("etcd-unit.conf").text(), Disk.Access.PUBLIC);
+        writeEtcdPeers();
         writeKeepingOld(MachineFiles.ETCD, settings, Disk.Access.PUBLIC);
+    }
+
+    /** Makes each start of etcd give a renamed variable the name that its version has. */
+    public void writeEtcdPeers() throws IOException {
+        write(ETCD_PEERS, new Template("etcd-peers.conf").text(), Disk.Access.PUBLIC);
     }
 
     public void complete(MachineFiles files) throws IOException {

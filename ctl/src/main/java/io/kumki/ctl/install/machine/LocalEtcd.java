@@ -150,6 +150,7 @@ public record LocalEtcd(Session session, MachineBundle bundle, InstallRequest re
     /** Call it afterwards. A server that the operator has stopped stays stopped. */
     public void finishUpdate() throws IOException {
         Console console = session.console();
+        LocalProgram.require("systemctl", "daemon-reload");
         HERE.finish(
                 InstalledFiles.Pending.etcd_restart,
                 () -> {

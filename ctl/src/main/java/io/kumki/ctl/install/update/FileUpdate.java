@@ -109,6 +109,7 @@ public record FileUpdate(InstalledFiles files) {
             }
         }
         if (bundle.machine().etcd() && !LocalEtcd.isNew(before, bundle)) {
+            files.writeEtcdPeers();
             follow(ETCD_SERVERS, before, bundle.cluster(), console);
         }
         files.record(bundle);
@@ -127,6 +128,7 @@ public record FileUpdate(InstalledFiles files) {
             throws IOException {
         files.keepForeignCertificates(bundle, console);
         files.switchCertificates(bundle);
+        files.writeEtcdPeers();
         follow(ETCD_SERVERS, before, bundle.cluster(), console);
         files.record(bundle);
     }
