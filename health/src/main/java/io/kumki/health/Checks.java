@@ -37,6 +37,7 @@ final class Checks {
         findings.addAll(EtcdChecks.of(evidence.etcd().get(), evidence.view()));
         EtcdLinks.check(evidence.sites()).ifPresent(findings::add);
         EtcdChecks.ofSuccessors(evidence).ifPresent(findings::add);
+        findings.addAll(StandbySlotsCheck.of(evidence.view().settings(), evidence.servers()));
         findings.addAll(SiteChecks.of(evidence).findings());
         return Stream.concat(
                         vanished(evidence).stream(),
