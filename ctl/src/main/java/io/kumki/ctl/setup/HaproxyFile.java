@@ -85,12 +85,12 @@ public final class HaproxyFile {
     /** The text for the place {@code tls}. */
     public static String tls(String authorities) {
         return """
-                   default-server ssl verify required ca-file %s
-               .if version_atleast(3.3)
-                   # Otherwise the agent's certificate must have the member's name.
-                   default-server no-sni-auto
-               .endif\
-               """
+            default-server ssl verify required ca-file %s
+        .if version_atleast(3.3)
+            # Otherwise the agent's certificate must have the member's name.
+            default-server no-sni-auto
+        .endif\
+        """
                 .formatted(authorities);
     }
 

@@ -81,7 +81,8 @@ class EtcdScriptTest {
                 "export ETCD_DATA_DIR=%s/data ETCD_EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION=true\n"
                         .formatted(home);
         String script = Files.readString(Path.of(Helm.CHART, "../compose/etcd.sh"));
-        return run(home, settings + script.replace("/opt/etcd-join.sh", SHARED.toString()), etcd, 0);
+        return run(
+                home, settings + script.replace("/opt/etcd-join.sh", SHARED.toString()), etcd, 0);
     }
 
     /** The volume has data, so the script contacts no other server. */
