@@ -238,7 +238,7 @@ public final class SyncStandbys {
         Optional<String> address = member.addresses().connUrl().flatMap(SyncStandbys::addressIn);
         return address.isEmpty()
                 || sender.clientAddr().isEmpty()
-                || address.equals(sender.clientAddr());
+                || HostSpelling.same(address.get(), sender.clientAddr().get());
     }
 
     /** The address in a connection URL if it is a number; a host name can't be compared. */

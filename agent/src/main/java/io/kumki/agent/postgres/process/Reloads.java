@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.process;
 
+import io.kumki.agent.postgres.settings.RefusedLines.Rest;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.ServerProcess.Signal;
 import io.kumki.agent.postgres.settings.ConfigFiles;
@@ -34,8 +35,8 @@ final class Reloads {
     /** An edit of the files, and a reload that the server refuses, leave no trace in a session. */
     private static final Duration BETWEEN_CHECKS = Duration.ofSeconds(30);
 
-    /** The server reports a syntax error, then the next one, and only then unknown names. */
-    private static final int MOST_ROUNDS = 4;
+    /** The server reports one syntax error of a file at a time, and only then unknown names. */
+    private static final int MOST_ROUNDS = 10;
 
     /**
      * @param modified when the line's file was changed, as the agent found it
@@ -99,7 +100,7 @@ final class Reloads {
                 }
                 refused.lines()
                         .forEach(line -> found.add(new LeftOut(server, line, modified(line))));
-                refused.leaveOut(installation);
+                refused.leaveOut(installation, round < MOST_ROUNDS / 2 ? Rest.KEPT : Rest.DROPPED);
             }
             unchecked = false;
         } catch (SQLException e) {
@@ -138,7 +139,7 @@ final class Reloads {
     /** Whether the operator has edited a file that the server doesn't read at present. */
     boolean refusedFileChanged() {
         return leftOut.stream()
-                .filter(one -> isOperators(one.line))
+                .filter(one -> one.line.inOperatorsFile())
                 .anyMatch(one -> modified(one.line) != one.modified);
     }
 
@@ -172,17 +173,13 @@ final class Reloads {
     private void report(List<Line> stillRefused) throws IOException {
         Stream<Line> lines =
                 Stream.concat(
-                        leftOut.stream().map(LeftOut::line).filter(Reloads::isOperators),
+                        leftOut.stream().map(LeftOut::line).filter(Line::inOperatorsFile),
                         stillRefused.stream().filter(line -> !line.waitsForRestart()));
         installation.refusedLines(
                 Stream.concat(
                                 lines.map(Line::problem).distinct(),
                                 RefusedLines.leftOutOfAutoConf(installation.dataDir()).stream())
                         .toList());
-    }
-
-    private static boolean isOperators(Line line) {
-        return !line.waitsForRestart() && !line.inAutoConf();
     }
 
     private static long modified(Line line) {

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres.settings;
 
+import java.util.Map;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.SpareRoom;
@@ -26,37 +27,45 @@ import java.util.stream.IntStream;
  * their valid lines and the values in force that they no longer give. The next write of the
  * generated file undoes that.
  *
- * @param lines empty if the server accepts its files
- * @param substitute the settings of the operator's files, without those lines
+ * @param all the server's view of its files; empty if it accepts them
+ * @param inForce the values that the server has from the operator's files
  */
-public record RefusedLines(List<Line> lines, SortedMap<String, String> substitute) {
+public record RefusedLines(List<Line> all, SortedMap<String, String> inForce) {
 
     private static final String AUTO_CONF = "postgresql.auto.conf";
+
+    private static final String SUBSTITUTE = KumkiFile.SUBSTITUTE_CONFIGURATION.text();
 
     private static final String LEFT_OUT = "# Kumki left this out, because PostgreSQL refused it: ";
 
     /** Other errors, such as a change that needs a restart, don't keep the rest from applying. */
-    private static final String REFUSED =
+    private static final String IF_REFUSED =
             """
             WITH line AS (SELECT * FROM pg_show_all_file_settings())
             SELECT coalesce(sourcefile, '%s'), coalesce(sourceline, 0), coalesce(lower(name), ''),
-              coalesce(setting, ''), error, sourcefile = current_setting('config_file')
-            FROM line WHERE error IS NOT NULL AND NOT EXISTS (SELECT FROM line WHERE applied) ORDER BY seqno
+              coalesce(setting, ''), coalesce(error, ''), sourcefile = current_setting('config_file')
+            FROM line WHERE NOT EXISTS (SELECT FROM line WHERE applied) ORDER BY seqno
             """
                     .formatted(AUTO_CONF);
 
-    /** The last value of a name counts. */
-    private static final String OF_OPERATOR =
+    private static final String IN_FORCE =
             """
-            SELECT lower(name), value FROM (
-              SELECT name, reset_val AS value, sourcefile, 0 AS seqno FROM pg_show_all_settings()
-              UNION ALL SELECT name, setting, sourcefile, seqno FROM pg_show_all_file_settings() WHERE error IS NULL) line
-            WHERE sourcefile <> current_setting('config_file') AND sourcefile NOT LIKE '%%/%s' ORDER BY seqno
+            SELECT name, reset_val FROM pg_show_all_settings()
+            WHERE sourcefile <> current_setting('config_file') AND sourcefile NOT LIKE '%%/%s'
             """
                     .formatted(AUTO_CONF);
+
+    /** What becomes of the lines after a syntax error, which the server doesn't report. */
+    public enum Rest {
+        /** They go into the substitute, where the server may find the next error. */
+        KEPT,
+        /** Their values in force stay. */
+        DROPPED
+    }
 
     /**
      * @param name empty if the line can't be parsed
+     * @param error empty if the line is valid
      * @param inGenerated whether the agent wrote it
      */
     public record Line(
@@ -67,8 +76,13 @@ public record RefusedLines(List<Line> lines, SortedMap<String, String> substitut
             return inGenerated && !name.isEmpty();
         }
 
-        public boolean inAutoConf() {
+        boolean inAutoConf() {
             return file.endsWith(AUTO_CONF);
+        }
+
+        /** The substitute repeats the operator's lines, but under other numbers. */
+        public boolean inOperatorsFile() {
+            return !inGenerated && !inAutoConf() && !file.endsWith(SUBSTITUTE);
         }
 
         /** Every client of the REST API reads this, so it has no value. */
@@ -94,41 +108,63 @@ public record RefusedLines(List<Line> lines, SortedMap<String, String> substitut
                                         row.getString(4),
                                         row.getString(5),
                                         row.getBoolean(6)),
-                        REFUSED);
-        SortedMap<String, String> substitute = new TreeMap<>();
-        if (lines.stream().anyMatch(line -> !line.waitsForRestart() && !line.inAutoConf())) {
-            Sql.textRows(connection, OF_OPERATOR)
-                    .forEach(row -> substitute.put(row.get(0).orElse(""), row.get(1).orElse("")));
+                        IF_REFUSED);
+        SortedMap<String, String> inForce = new TreeMap<>();
+        if (!lines.isEmpty()) {
+            Sql.textRows(connection, IN_FORCE)
+                    .forEach(row -> inForce.put(row.get(0).orElse(""), row.get(1).orElse("")));
         }
-        return new RefusedLines(lines, substitute);
+        return new RefusedLines(lines, inForce);
+    }
+
+    /** Empty if the server accepts its files. */
+    public List<Line> lines() {
+        return all.stream().filter(line -> !line.error.isEmpty()).toList();
     }
 
     /** Changes the files, so that the server no longer reads these lines. */
-    public void leaveOut(ServerSetup installation) throws IOException {
+    public void leaveOut(ServerSetup installation, Rest rest) throws IOException {
         Path conf = installation.confFile();
+        Path auto = installation.dataDir().resolve(AUTO_CONF);
         List<String> generated = linesOf(conf);
-        List<String> altered = linesOf(installation.dataDir().resolve(AUTO_CONF));
         boolean substitutes = false;
-        for (Line line : lines) {
+        for (Line line : lines()) {
             if (line.waitsForRestart()) {
                 commentOut(generated, line);
             } else if (line.inAutoConf()) {
                 // the server reads this file in any case, so it has to be edited
+                List<String> altered = linesOf(auto);
                 commentOut(altered, line);
-                Path file = installation.dataDir().resolve(AUTO_CONF);
-                AtomicFiles.replace(file, text(altered), installation.access(file));
+                AtomicFiles.replace(auto, text(altered), installation.access(auto));
             } else {
                 substitutes = true;
             }
         }
         if (substitutes) {
-            String name = KumkiFile.SUBSTITUTE_CONFIGURATION.text();
-            Path file = installation.inConfigDir(name);
-            AtomicFiles.replace(file, GeneratedConf.lines(substitute), installation.access(file));
-            generated.replaceAll(line ->
-                    line.startsWith("include ") ? "include " + GeneratedConf.quoted(name) : line);
+            Path file = installation.inConfigDir(SUBSTITUTE);
+            AtomicFiles.replace(file, substitute(rest), installation.access(file));
+            String include = "include " + GeneratedConf.quoted(SUBSTITUTE);
+            generated.replaceAll(line -> line.startsWith("include ") ? include : line);
         }
         SpareRoom.replace(conf, text(generated), installation.access(conf));
+    }
+
+    /** The last value of a name counts, so those in force come first. */
+    private String substitute(Rest rest) throws IOException {
+        StringBuilder text = new StringBuilder(GeneratedConf.lines(inForce));
+        for (Line line : all) {
+            if (line.inGenerated || line.inAutoConf()) {
+                continue;
+            }
+            if (line.error.isEmpty()) {
+                text.append(GeneratedConf.lines(Map.of(line.name, line.value)));
+            } else if (line.name.isEmpty() && rest == Rest.KEPT) {
+                linesOf(line.file).stream()
+                        .skip(line.number)
+                        .forEach(later -> text.append(later).append('\n'));
+            }
+        }
+        return text.toString();
     }
 
     /** One sentence for each line of {@code postgresql.auto.conf} that the agent has disabled. */
