@@ -1,6 +1,8 @@
 package io.kumki.health;
 
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.HostSpelling;
+import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.health.Finding.Check;
 import java.util.List;
 import java.util.Optional;
@@ -8,12 +10,14 @@ import java.util.Optional;
 /** Checks whether a standby would admit the clients that the leader admits. */
 final class AccessRuleCheck {
 
-    private final List<String> memberUrls;
+    private final List<String> memberHosts;
 
     AccessRuleCheck(ClusterView view) {
-        this.memberUrls =
+        this.memberHosts =
                 view.members().values().stream()
                         .flatMap(member -> member.addresses().connUrl().stream())
+                        .flatMap(url -> UrlPlace.parse(url).stream())
+                        .map(UrlPlace::host)
                         .toList();
     }
 
@@ -72,7 +76,6 @@ final class AccessRuleCheck {
     }
 
     private boolean isMember(String host) {
-        return memberUrls.stream()
-                .anyMatch(url -> url.contains("//" + host + ":") || url.contains("[" + host + "]"));
+        return memberHosts.stream().anyMatch(member -> HostSpelling.same(member, host));
     }
 }

@@ -7,13 +7,16 @@ import io.kumki.dcs.OperatorStore.StoreHealth;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.HostSpelling;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.Question.Answer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Checks etcd's size, health and speed. */
 final class EtcdChecks {
@@ -173,7 +176,7 @@ final class EtcdChecks {
                                 .openly("an etcd member is slow"));
     }
 
-    /** Compares names and addresses as they are written. A trial on one machine doesn't count. */
+    /** Looks up no name. A trial on one machine doesn't count. */
     private static boolean dependsOnLeadersMachine(StoreHealth health, ClusterView view) {
         Optional<String> machine = view.leaderMember().flatMap(EtcdChecks::host);
         if (machine.isEmpty()
@@ -185,15 +188,22 @@ final class EtcdChecks {
                 health.servers().stream()
                         .filter(server ->
                                 server.latency().isPresent()
-                                        && !server.endpoint().contains("//" + machine.get() + ":")
-                                        && !server.endpoint().endsWith("(" + machine.get() + ")"))
+                                        && !isAt(server.endpoint(), machine.get()))
                         .count();
         return elsewhere <= health.voters() / 2;
+    }
+
+    /** An endpoint is a URL. If that has a name, its address follows in parentheses. */
+    private static boolean isAt(String endpoint, String host) {
+        return Stream.of(endpoint.split("[ ()]+", -1))
+                .map(part -> UrlPlace.parse(part).map(UrlPlace::host).orElse(part))
+                .anyMatch(part -> HostSpelling.same(part, host));
     }
 
     private static Optional<String> host(Member member) {
         return member.addresses()
                 .apiUrl()
-                .map(url -> url.replaceFirst(".*//(.*):\\d+(/.*)?", "$1"));
+                .flatMap(UrlPlace::parse)
+                .map(place -> HostSpelling.canonical(place.host()));
     }
 }

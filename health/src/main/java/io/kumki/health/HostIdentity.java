@@ -1,11 +1,11 @@
 package io.kumki.health;
 
+import io.kumki.dcs.cluster.HostSpelling;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  */
 public record HostIdentity(Map<String, List<String>> addresses) {
 
-    /** Compares hosts as they are written. */
+    /** Looks up no name. */
     public static final HostIdentity AS_WRITTEN = new HostIdentity(Map.of());
 
     private static final Duration LIMIT = Duration.ofSeconds(2);
@@ -57,7 +57,7 @@ public record HostIdentity(Map<String, List<String>> addresses) {
         return hosts.stream()
                 .flatMap(host ->
                         Stream.concat(
-                                Stream.of(host.toLowerCase(Locale.ROOT)),
+                                Stream.of(HostSpelling.canonical(host)),
                                 addresses.getOrDefault(host, List.of()).stream()))
                 .toList();
     }

@@ -4,6 +4,7 @@ import io.kumki.common.sql.Sql;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.ServerAddress;
 import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.HostSpelling;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import java.sql.Connection;
@@ -42,7 +43,7 @@ final class Coordinator implements AutoCloseable {
         boolean is(Member member) {
             return ServerAddress.of(member)
                     .filter(address ->
-                            address.host().equalsIgnoreCase(host) && address.port() == port)
+                            HostSpelling.same(address.host(), host) && address.port() == port)
                     .isPresent();
         }
     }

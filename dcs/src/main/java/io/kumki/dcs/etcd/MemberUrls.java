@@ -1,5 +1,6 @@
 package io.kumki.dcs.etcd;
 
+import io.kumki.dcs.cluster.HostSpelling;
 import io.kumki.dcs.cluster.UrlPlace;
 import java.net.URI;
 import java.net.URISyntaxException;
@@ -36,7 +37,7 @@ final class MemberUrls {
 
     static boolean isLoopback(URI uri) {
         String host = UrlPlace.of(uri).map(UrlPlace::host).orElse("");
-        return host.equalsIgnoreCase("localhost") || host.startsWith("127.") || host.equals("::1");
+        return HostSpelling.isLocalhost(host) || host.startsWith("127.");
     }
 
     /** Whether the host is a name and not an address. */
@@ -46,6 +47,6 @@ final class MemberUrls {
     }
 
     private static boolean unspecified(UrlPlace place) {
-        return place.host().equals("0.0.0.0") || place.host().equals("::");
+        return HostSpelling.isWildcard(place.host());
     }
 }

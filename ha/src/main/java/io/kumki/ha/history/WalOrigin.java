@@ -1,5 +1,6 @@
 package io.kumki.ha.history;
 
+import io.kumki.dcs.cluster.HostSpelling;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
@@ -82,9 +83,9 @@ public final class WalOrigin {
         return OtherMembers.everKnown(s, false).values().stream()
                 .filter(member ->
                         Following.upstream(s.self(), member)
+                                .filter(upstream -> upstream.port() == receiver.senderPort())
                                 .filter(upstream ->
-                                        upstream.host().equals(receiver.senderHost())
-                                                && upstream.port() == receiver.senderPort())
+                                        HostSpelling.same(upstream.host(), receiver.senderHost()))
                                 .isPresent())
                 .map(Member::name)
                 .findFirst();

@@ -1,18 +1,15 @@
 package io.kumki.agent.config.check;
 
 import io.kumki.config.HostPort;
+import io.kumki.dcs.cluster.HostSpelling;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Checks that the agent can listen on an address, members can reach it, and etcd answers. */
 final class AddressChecks {
-
-    private static final Set<String> NOT_REACHABLE_BY_OTHERS =
-            Set.of("127.0.0.1", "0.0.0.0", "*", "::1", "localhost");
 
     private final MachineQueries surroundings;
     private final boolean ignoreListenPort;
@@ -63,7 +60,7 @@ final class AddressChecks {
                 || split.port().orElse(1) > 65_535) {
             return List.of("contains a wrong value");
         }
-        return NOT_REACHABLE_BY_OTHERS.contains(split.host())
+        return HostSpelling.isLocalhost(split.host())
                 ? List.of(
                         "must not contain \"127.0.0.1\", \"0.0.0.0\", \"*\", \"::1\", \"localhost\"")
                 : List.of();
