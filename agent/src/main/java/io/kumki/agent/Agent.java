@@ -10,6 +10,7 @@ import io.kumki.agent.host.HealthcheckFile;
 import io.kumki.agent.host.LogOutput;
 import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.start.JoinCheck;
+import io.kumki.agent.start.OwnAddresses;
 import io.kumki.agent.start.UnprovenPrimary;
 import io.kumki.agent.time.LagMeter;
 import io.kumki.agent.time.Within;
@@ -17,6 +18,7 @@ import io.kumki.common.background.Background;
 import io.kumki.config.InvalidConfigException;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
+import io.kumki.dcs.cluster.SharedAddress;
 import io.kumki.dcs.etcd.EtcdClusterStore;
 import io.kumki.ha.model.Action;
 import io.kumki.restapi.NodeSnapshot;
@@ -35,8 +37,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Takes one agent through its life. In order: the store answers (until then a running primary is
- * stopped, see {@link UnprovenPrimary}), the name is unique, REST opens, the loop begins; at the
- * end REST closes first.
+ * stopped, see {@link UnprovenPrimary}), name and addresses are unique, REST opens, the loop
+ * begins; at the end REST closes first.
  */
 public final class Agent {
 
@@ -56,6 +58,7 @@ public final class Agent {
     private @Nullable RestServer rest;
     private @Nullable LagMeter lag;
     private boolean ending;
+    private int exitCode;
 
     /** The last reload, so that the next one waits for it. */
     private Future<?> reloads = Future.succeededFuture();
@@ -73,6 +76,8 @@ public final class Agent {
         this.exit = exit;
         this.parts = new AgentParts(vertx, node, this::loopEnded, this::renewCertificates);
         parts.loop.accompany(_ -> endWithoutConfiguration());
+        parts.loop.accompany(
+                s -> parts.addresses.afterTurn(s.self(), s.cluster()).ifPresent(this::leave));
         parts.loop.accompany(_ -> manager.turned(parts.loop.snapshot(), ending));
     }
 
@@ -108,6 +113,15 @@ public final class Agent {
         }
     }
 
+    private void leave(String sharedAddress) {
+        LOG.atError()
+                .addKeyValue("reason", sharedAddress)
+                .addKeyValue("remedy", SharedAddress.REMEDY)
+                .log("this new member's address is taken, so the agent ends");
+        exitCode = 1;
+        shutdown();
+    }
+
     private void openRest(ClusterView view) {
         if (ending) {
             return;
@@ -119,18 +133,20 @@ public final class Agent {
             return;
         }
         parts.claimData();
+        RestConfig restConfig = parts.node().rest();
         RestServer.start(
                         vertx,
-                        parts.node().rest(),
+                        restConfig,
                         parts.features.view(loader.path()),
                         parts.features.control(this::reload))
-                .compose(opened -> tellHealthcheck(parts.node().rest(), opened).map(opened))
+                .compose(opened -> tellHealthcheck(restConfig, opened).map(opened))
                 .onSuccess(opened -> {
                     if (ending) {
                         opened.close();
                         return;
                     }
                     rest = opened;
+                    advertise(restConfig);
                     LOG.atInfo()
                             .addKeyValue("member", parts.node().name())
                             .addKeyValue("port", opened.port())
@@ -198,7 +214,7 @@ public final class Agent {
                         LAST_WRITE_LIMIT,
                         parts.clock,
                         TimeoutException::new)
-                .onComplete(_ -> end(0));
+                .onComplete(_ -> end(exitCode));
     }
 
     /** Reads the local configuration again, as on SIGHUP; may be called from any thread. */
@@ -222,7 +238,7 @@ public final class Agent {
     }
 
     /** It blocks, because the files and the log may be on a volume that hangs. */
-    private Fresh readAgain() throws InvalidConfigException, IOException {
+    private Fresh readAgain() throws InvalidConfigException, RefusedConfigException, IOException {
         NodeConfigReader.Reading reading = NodeConfigReader.read(loader.load());
         reading.warnings()
                 .forEach(warning ->
@@ -230,6 +246,10 @@ public final class Agent {
                                 .addKeyValue("reason", warning)
                                 .log("the configuration needs attention"));
         requireSameMember(parts.node(), reading.config());
+        OwnAddresses.requireFree(
+                parts.node(),
+                reading.config(),
+                parts.loop.lastGoodView().orElse(ClusterView.EMPTY));
         Fresh fresh = new Fresh(reading.config(), parts.readPeerTls(reading.config()));
         LogOutput.configure(fresh.config().log());
         return fresh;
@@ -261,6 +281,8 @@ public final class Agent {
                             LOG.atError()
                                     .addKeyValue("error", failure.getMessage())
                                     .log("REST API keeps its old settings"));
+        } else {
+            advertise(restConfig); // the join check must see the new address
         }
         parts.server
                 .reload()

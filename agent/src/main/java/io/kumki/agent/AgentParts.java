@@ -26,6 +26,7 @@ import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.settings.AgentConfiguration;
 import io.kumki.agent.start.ClusterClaim;
 import io.kumki.agent.start.JoinCheck;
+import io.kumki.agent.start.OwnAddresses;
 import io.kumki.agent.start.StartChecks;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.VertxClock;
@@ -63,6 +64,7 @@ final class AgentParts {
     final OperatorStore store;
     final LocalPostgres server;
     final HttpPeers peers;
+    final OwnAddresses addresses;
 
     final AgentFeatures features;
 
@@ -112,13 +114,15 @@ final class AgentParts {
                         clock,
                         () -> this.node.ctl().authorization(),
                         () -> this.peerTls,
-                        Optional.of(configuration.token()));
+                        Optional.of(new HttpPeers.Caller(node.scope(), configuration.token())));
+        this.addresses = new OwnAddresses(vertx, configuration, store, peers);
         this.features = new AgentFeatures(vertx, this, image, renewCertificates);
         this.server =
                 new LocalPostgres(
                         configuration.postgres(),
                         features.hooks(),
                         Optional.of(features.repository()));
+        server.alsoObserve(configuration::lookAtServer);
         configuration.onPostgresChange(this::applyPostgres);
         this.watchdog = watchdog(node.watchdog());
         this.ofLoop =
@@ -154,7 +158,7 @@ final class AgentParts {
 
     JoinCheck.Parts ofJoinCheck() {
         return new JoinCheck.Parts(
-                this::node, () -> peerTls, configuration, owner, store, server, clock);
+                this::node, () -> peerTls, configuration, owner, addresses, store, server, clock);
     }
 
     /**

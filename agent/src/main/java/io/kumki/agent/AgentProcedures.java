@@ -6,6 +6,7 @@ import io.kumki.agent.features.rolling.RollingRestarter;
 import io.kumki.agent.features.upgrade.LocalUpgradeJobs;
 import io.kumki.agent.features.upgrade.Upgrader;
 import io.kumki.dcs.WriteOutcome;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ProcedureState;
 import io.kumki.restapi.ProcedureControl;
 import io.vertx.core.Future;
@@ -48,8 +49,8 @@ final class AgentProcedures implements ProcedureControl {
                 .map(_ -> parts.server.failedStart());
     }
 
-    private Future<Buffer> download(String url, long offset) {
-        return parts.clock.onLoop(() -> parts.peers.upgradeFiles(url, offset, DOWNLOAD_LIMIT));
+    private Future<Buffer> download(Member leader, long offset) {
+        return parts.clock.onLoop(() -> parts.peers.upgradeFiles(leader, offset, DOWNLOAD_LIMIT));
     }
 
     @Override

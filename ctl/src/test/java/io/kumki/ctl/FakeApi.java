@@ -1,7 +1,9 @@
 package io.kumki.ctl;
 
+import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.kumki.dcs.json.Recipient;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -19,7 +21,11 @@ public final class FakeApi implements AutoCloseable {
 
     /** What was asked. */
     public record Asked(
-            String request, String body, Optional<String> authorization, boolean contentType) {}
+            String request,
+            String body,
+            Optional<String> authorization,
+            boolean contentType,
+            Recipient recipient) {}
 
     private record Answer(int status, String body) {}
 
@@ -59,12 +65,17 @@ public final class FakeApi implements AutoCloseable {
     private void answer(HttpExchange exchange) throws IOException {
         String request = exchange.getRequestMethod() + " " + exchange.getRequestURI().getPath();
         String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
-        asked.add(
-                new Asked(
-                        request,
-                        body,
-                        Optional.ofNullable(exchange.getRequestHeaders().getFirst("Authorization")),
-                        exchange.getRequestHeaders().containsKey("Content-Type")));
+        Headers headers = exchange.getRequestHeaders();
+        // kumkictl asks for the member's name before each change
+        if (!request.equals("GET /health")) {
+            asked.add(
+                    new Asked(
+                            request,
+                            body,
+                            Optional.ofNullable(headers.getFirst("Authorization")),
+                            headers.containsKey("Content-Type"),
+                            Recipient.ofHeaders(headers::getFirst)));
+        }
         Answer answer = answers.getOrDefault(request, new Answer(501, "no answer prepared"));
         byte[] bytes = answer.body().getBytes(StandardCharsets.UTF_8);
         if (request.equals("GET /events")) {

@@ -106,9 +106,9 @@ class KumkictlIT {
     private void member(String name, int port, String rest) {
         put(
                 "members/" + name,
-                ("{\"conn_url\":\"postgres://127.0.0.1:%d/postgres\",\"api_url\":\"%s/patroni\","
+                ("{\"conn_url\":\"postgres://127.0.0.1:%d/postgres\",\"api_url\":\"%s/%s\","
                                 + "\"state\":\"running\",\"version\":\"4.1.4\",%s}")
-                        .formatted(port, api.url(), rest));
+                        .formatted(port, api.url(), name, rest));
     }
 
     private Result kumkictl(String... arguments) {

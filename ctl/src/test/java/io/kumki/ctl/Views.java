@@ -57,7 +57,7 @@ public final class Views {
                 new MemberName(name),
                 new Member.Addresses(
                         Optional.of("postgres://127.0.0.1:" + port + "/postgres"),
-                        Optional.of("http://127.0.0.1:1/patroni"),
+                        Optional.of("http://127.0.0.1:1/" + name),
                         Optional.empty()),
                 Member.Status.of(ServerState.RUNNING, new ServerRole(role), "4.1.4"),
                 new Member.WalProgress(lsn, lsn, lsn, replication.map(ReplicationState::new), 5),

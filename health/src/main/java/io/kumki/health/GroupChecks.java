@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.DynamicKeys;
 import io.kumki.dcs.cluster.MajorUpgrade;
 import io.kumki.dcs.cluster.RestoreState;
 import io.kumki.dcs.cluster.SettingsCheck;
+import io.kumki.dcs.cluster.SharedAddress;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.Question.Answer;
 import java.util.ArrayList;
@@ -60,6 +61,9 @@ final class GroupChecks {
         ApplicationNames.clashes(view.members().keySet())
                 .forEach(clash ->
                         checks.findings.add(Check.members.warning(clash, "Rename all but one.")));
+        for (SharedAddress shared : SharedAddress.among(view.members().values())) {
+            checks.findings.add(Check.members.warning(shared.text(), SharedAddress.REMEDY + "."));
+        }
         checks.rehearsal.standbys().stream()
                 .filter(report -> report.running() && !report.primary())
                 .forEach(checks::standby);

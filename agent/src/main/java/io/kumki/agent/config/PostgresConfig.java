@@ -1,5 +1,6 @@
 package io.kumki.agent.config;
 
+import io.kumki.config.HostPort;
 import io.kumki.dcs.cluster.ServerRole;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -124,7 +125,13 @@ public record PostgresConfig(
             String connectHost,
             int connectPort,
             Optional<String> proxyAddress,
-            String database) {}
+            String database) {
+
+        /** What a member publishes as its {@code conn_url}. */
+        public String url() {
+            return "postgres://" + new HostPort(connectHost, connectPort) + "/" + database;
+        }
+    }
 
     /**
      * @param configDir where {@code postgresql.conf} is; the data directory by default
@@ -256,12 +263,20 @@ public record PostgresConfig(
     }
 
     public PostgresConfig withRoles(UnaryOperator<Credentials> change) {
+        return with(listen, change);
+    }
+
+    public PostgresConfig withListen(Listen other) {
+        return other.equals(listen) ? this : with(other, UnaryOperator.identity());
+    }
+
+    private PostgresConfig with(Listen at, UnaryOperator<Credentials> change) {
         Map<ServerRole, PostgresConfig> others = new HashMap<>(otherRoles);
-        others.replaceAll((_, other) -> other.withRoles(change));
+        others.replaceAll((_, other) -> other.with(at, change));
         return new PostgresConfig(
                 clusterName,
                 memberName,
-                listen,
+                at,
                 files,
                 change.apply(superuser),
                 change.apply(replication),

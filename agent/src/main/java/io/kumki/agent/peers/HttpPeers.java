@@ -1,13 +1,14 @@
 package io.kumki.agent.peers;
 
 import io.kumki.agent.names.HostNames;
-import io.kumki.agent.names.MemberHosts;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.agent.time.Within;
 import io.kumki.common.tls.HandshakeFailure;
 import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SharedAddress;
+import io.kumki.dcs.json.Recipient;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.Lease;
@@ -22,6 +23,7 @@ import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientOptions;
 import io.vertx.core.http.HttpClientRequest;
+import io.vertx.core.http.HttpClientResponse;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
@@ -52,7 +54,19 @@ public final class HttpPeers implements Peers {
     private final LoopClock clock;
     private final Supplier<Optional<String>> authorization;
     private final Supplier<ClientSSLOptions> tls;
+    private final Optional<String> cluster;
     private final Optional<ApiToken> ownToken;
+
+    /**
+     * The member that asks.
+     *
+     * @param token is shown in calls that are sent without the receiver's key. Otherwise the
+     *     receiver's token is, because a Citus worker doesn't read the keys of all groups
+     */
+    public record Caller(String cluster, ApiToken token) {}
+
+    /** Where a request goes, the member that it names, and the token that it shows. */
+    private record Destination(String url, Recipient recipient, Optional<ApiToken> token) {}
 
     /** For a caller that has no member key. */
     public HttpPeers(
@@ -67,16 +81,15 @@ public final class HttpPeers implements Peers {
      * @param authorization value of the {@code Authorization} header, if the members want one;
      *     asked at each call, so that a new configuration counts at once
      * @param tls see {@link PeerTls}; asked at each call too
-     * @param ownToken is shown where only the receiver's URL is known. Otherwise the receiver's
-     *     token is, because a Citus worker doesn't read the keys of all groups
      */
     public HttpPeers(
             Vertx vertx,
             LoopClock clock,
             Supplier<Optional<String>> authorization,
             Supplier<ClientSSLOptions> tls,
-            Optional<ApiToken> ownToken) {
-        this.ownToken = ownToken;
+            Optional<Caller> caller) {
+        this.cluster = caller.map(Caller::cluster);
+        this.ownToken = caller.map(Caller::token);
         this.client =
                 vertx.createHttpClient(
                         new HttpClientOptions().setConnectTimeout(1_000).setKeepAlive(false),
@@ -104,25 +117,16 @@ public final class HttpPeers implements Peers {
                 .map(body ->
                         body.length() > MAX_BODY_BYTES
                                 ? new PeerAnswer.Unreachable("its answer is too long")
-                                : answerOf(member, body))
+                                : PeerDocument.read(body.toString()))
                 .otherwise(failure -> new PeerAnswer.Unreachable(message(failure)));
     }
 
-    /** A container may have got the last address of another one, and must not vote for both. */
-    private static PeerAnswer answerOf(Member member, Buffer body) {
-        boolean another =
-                member.addresses()
-                                .apiUrl()
-                                .flatMap(MemberHosts::host)
-                                .filter(HostNames::inDoubt)
-                                .isPresent()
-                        && Json.object(body).orElse(Map.of()).get("patroni")
-                                instanceof Map<?, ?> identity
-                        && identity.get("name") instanceof String name
-                        && !name.equals(member.name().value());
-        return another
-                ? new PeerAnswer.Unreachable("another member answers at its last address")
-                : PeerDocument.read(body.toString());
+    /** The member of any cluster that answers at this {@code api_url}, if any. Never fails. */
+    public Future<Optional<Recipient>> memberAt(String url, Duration limit) {
+        Destination any = new Destination(url, Recipient.ANY, Optional.empty());
+        return send(HttpMethod.GET, any, "/health", "", limit)
+                .map(reply -> Recipient.revealedBy(reply.body()))
+                .otherwise(Optional.empty());
     }
 
     @Override
@@ -156,7 +160,8 @@ public final class HttpPeers implements Peers {
     }
 
     private Future<Buffer> get(Member member, String query, Duration limit) {
-        String url = member.addresses().apiUrl().orElse("");
+        Destination to = at(member, Optional.empty());
+        String url = to.url();
         RequestOptions request;
         try {
             request =
@@ -169,9 +174,11 @@ public final class HttpPeers implements Peers {
             return Future.failedFuture(
                     new IllegalArgumentException("api_url \"" + url + "\" isn't a URL", nonsense));
         }
-        identify(request, Optional.empty());
+        identify(request, to);
         Future<Buffer> body =
-                opened(request).compose(open -> open.send()).compose(response -> response.body());
+                opened(request)
+                        .compose(open -> open.send())
+                        .compose(response -> bodyFrom(to, response));
         return within(limit, body);
     }
 
@@ -180,81 +187,89 @@ public final class HttpPeers implements Peers {
             SortedMap<MemberName, String> members, FailsafeCall call, Duration limit) {
         SortedMap<MemberName, FailsafeReply> replies = new TreeMap<>();
         List<Future<FailsafeReply>> questions = new ArrayList<>();
-        members.forEach((name, url) ->
-                questions.add(
-                        askFailsafe(url, call, limit)
-                                .onSuccess(reply -> replies.put(name, reply))));
+        List<Member> all =
+                members.entrySet().stream()
+                        .map(member -> Member.reachedBy(member.getKey(), member.getValue()))
+                        .toList();
+        // Patroni and older agents would agree under both names
+        for (SharedAddress shared : SharedAddress.among(all)) {
+            FailsafeReply refusal = new FailsafeReply.Refused(shared.text());
+            shared.members().forEach(name -> replies.put(name, refusal));
+        }
+        for (Member member : all) {
+            questions.add(
+                    askFailsafe(member, call, limit)
+                            .onSuccess(reply -> replies.putIfAbsent(member.name(), reply)));
+        }
         return questions.isEmpty()
                 ? Future.succeededFuture(replies)
                 : Future.join(questions).map(_ -> replies);
     }
 
-    private Future<FailsafeReply> askFailsafe(String url, FailsafeCall call, Duration limit) {
-        return post(url, ownToken, "/failsafe", FailsafeDocument.write(call), limit)
+    private Future<FailsafeReply> askFailsafe(Member member, FailsafeCall call, Duration limit) {
+        return post(at(member, ownToken), "/failsafe", FailsafeDocument.write(call), limit)
                 .map(reply ->
                         FailsafeDocument.reply(reply.status(), reply.body(), reply.headers()::get))
                 .otherwise(failure -> new FailsafeReply.Refused(message(failure)));
     }
 
     /** Sends a worker's event to the Citus coordinator; fails unless it answers 200 in time. */
-    public Future<Void> notifyCoordinator(String url, CitusEvent event, Duration limit) {
-        return post(url, ownToken, "/citus", Json.write(event.fields()).toString(), limit)
+    public Future<Void> notifyCoordinator(Member leader, CitusEvent event, Duration limit) {
+        Destination to = at(leader, ownToken);
+        return post(to, "/citus", Json.write(event.fields()).toString(), limit)
                 .compose(reply ->
                         reply.status() == 200
                                 ? Future.succeededFuture()
-                                : Future.failedFuture(
-                                        url
-                                                + " answered "
-                                                + reply.status()
-                                                + "; check that its restapi.authentication and restapi.allowlist admit this node"));
+                                : refused(to, reply.status()));
     }
 
     /** {@code POST /pooler}. Empty for Patroni and older agents, which lack the route. */
     public Future<Optional<Map<String, @Nullable Object>>> callPooler(
             Member member, String action, Duration limit) {
-        String url = member.addresses().apiUrl().orElse("");
+        Destination to = at(member, member.addresses().apiToken());
         String body = Json.write(Map.of("action", action)).toString();
-        return post(url, member.addresses().apiToken(), "/pooler", body, limit)
+        return post(to, "/pooler", body, limit)
                 .compose(reply ->
                         switch (reply.status()) {
                             case 200 ->
                                     Future.succeededFuture(
                                             Json.object(Buffer.buffer(reply.body())));
                             case 404, 405, 501 -> Future.succeededFuture(Optional.empty());
-                            default ->
-                                    Future.failedFuture(
-                                            url
-                                                    + " answered "
-                                                    + reply.status()
-                                                    + "; check that its restapi.authentication and restapi.allowlist admit this node");
+                            default -> refused(to, reply.status());
                         });
     }
 
     /** The next part of a major upgrade's files from the leader; empty after their end. */
-    public Future<Buffer> upgradeFiles(String url, long offset, Duration limit) {
+    public Future<Buffer> upgradeFiles(Member leader, long offset, Duration limit) {
+        Destination to = at(leader, ownToken);
         RequestOptions request =
                 new RequestOptions()
                         .setSslOptions(tls.get())
                         .setMethod(HttpMethod.GET)
                         .setAbsoluteURI(
-                                URI.create(url)
+                                URI.create(to.url())
                                         .resolve("/upgradefiles?offset=" + offset)
                                         .toString())
                         .setTimeout(limit.toMillis());
-        identify(request, ownToken);
+        identify(request, to);
         return within(
                 limit,
                 opened(request)
-                        .compose(open ->
-                                open.send()
-                                        .compose(response ->
-                                                response.statusCode() == 200
-                                                        ? response.body()
-                                                        : Future.failedFuture(
-                                                                url
-                                                                        + " answered "
-                                                                        + response.statusCode()
-                                                                        + "; check that its restapi.authentication and restapi.allowlist admit this node"))));
+                        .compose(open -> open.send().compose(response -> partFrom(to, response))));
+    }
+
+    private static Future<Buffer> partFrom(Destination to, HttpClientResponse response) {
+        return response.statusCode() == 200
+                ? response.body()
+                : bodyFrom(to, response).compose(_ -> refused(to, response.statusCode()));
+    }
+
+    private static <T> Future<T> refused(Destination to, int status) {
+        return Future.failedFuture(
+                to.url()
+                        + " answered "
+                        + status
+                        + "; check that its restapi.authentication and restapi.allowlist admit this node");
     }
 
     /** A member's answer, with any status. */
@@ -262,22 +277,16 @@ public final class HttpPeers implements Peers {
 
     /** A {@code GET} request with this member's credentials. */
     public Future<Reply> read(Member member, String path, Duration limit) {
-        Member.Addresses to = member.addresses();
-        return send(HttpMethod.GET, to.apiUrl().orElse(""), to.apiToken(), path, "", limit);
+        return send(HttpMethod.GET, at(member, member.addresses().apiToken()), path, "", limit);
     }
 
-    private Future<Reply> post(
-            String url, Optional<ApiToken> token, String path, String json, Duration limit) {
-        return send(HttpMethod.POST, url, token, path, json, limit);
+    private Future<Reply> post(Destination to, String path, String json, Duration limit) {
+        return send(HttpMethod.POST, to, path, json, limit);
     }
 
     private Future<Reply> send(
-            HttpMethod method,
-            String url,
-            Optional<ApiToken> token,
-            String path,
-            String json,
-            Duration limit) {
+            HttpMethod method, Destination to, String path, String json, Duration limit) {
+        String url = to.url();
         RequestOptions request;
         try {
             request =
@@ -291,14 +300,14 @@ public final class HttpPeers implements Peers {
                     new IllegalArgumentException(
                             "its address \"" + url + "\" isn't a URL", invalid));
         }
-        identify(request, token);
+        identify(request, to);
         request.putHeader("Content-Type", "application/json");
         return within(
                 limit,
                 opened(request)
                         .compose(open -> open.send(Buffer.buffer(json)))
                         .compose(response ->
-                                response.body()
+                                bodyFrom(to, response)
                                         .map(body ->
                                                 new Reply(
                                                         response.statusCode(),
@@ -314,8 +323,29 @@ public final class HttpPeers implements Peers {
                 () -> new IllegalStateException("no answer in " + limit.toMillis() + " ms"));
     }
 
-    private void identify(RequestOptions request, Optional<ApiToken> token) {
-        token.ifPresent(shown -> request.putHeader(ApiToken.HEADER, shown.value()));
+    private Destination at(Member member, Optional<ApiToken> token) {
+        return new Destination(
+                member.addresses().apiUrl().orElse(""),
+                Recipient.of(cluster, member.name()),
+                token);
+    }
+
+    /** Fails if another member has answered, so that none votes or reports under two names. */
+    private static Future<Buffer> bodyFrom(Destination to, HttpClientResponse response) {
+        return response.body()
+                .compose(body -> {
+                    String text = body.length() > MAX_BODY_BYTES ? "" : body.toString();
+                    Optional<String> wrong =
+                            to.recipient().wrongAnswer(response.statusCode(), text);
+                    return wrong.isPresent()
+                            ? Future.failedFuture(to.url() + ": " + wrong.get())
+                            : Future.succeededFuture(body);
+                });
+    }
+
+    private void identify(RequestOptions request, Destination to) {
+        to.recipient().headers().forEach((name, value) -> request.putHeader(name, value));
+        to.token().ifPresent(shown -> request.putHeader(ApiToken.HEADER, shown.value()));
         request.putHeader("User-Agent", Versions.USER_AGENT);
         authorization.get().ifPresent(value -> request.putHeader("Authorization", value));
     }

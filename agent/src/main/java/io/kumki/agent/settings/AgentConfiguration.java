@@ -12,6 +12,7 @@ import io.kumki.agent.node.ConfigurationSource;
 import io.kumki.agent.postgres.settings.AdoptedParameters;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
+import io.kumki.config.HostPort;
 import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.ClusterSetting;
 import io.kumki.dcs.cluster.ClusterSettings;
@@ -20,9 +21,11 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.StandbySection;
+import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.ha.history.RemoteSource;
 import io.kumki.ha.model.Self;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -54,6 +57,8 @@ public final class AgentConfiguration implements ConfigurationSource {
     private final DynamicConfigCache cache;
     private final boolean startedFromCache;
     private final Optional<Site> site;
+    private final WorkingAddress address;
+    private PostgresConfig.Listen listenOfSelf;
     private String apiUrl;
     private NodeConfig node;
     private volatile EffectiveConfig effective;
@@ -90,6 +95,8 @@ public final class AgentConfiguration implements ConfigurationSource {
                         ? cached.get()
                         : AdoptedParameters.addTo(node.bootstrap().dcs(), first.postgres());
         this.effective = EffectiveConfig.merge(node, dynamic);
+        this.listenOfSelf = effective.postgres().listen();
+        this.address = new WorkingAddress(listenOfSelf);
         warn(effective, List.of());
         warnOfBootstrap();
     }
@@ -154,6 +161,25 @@ public final class AgentConfiguration implements ConfigurationSource {
                                 .orElse(role));
     }
 
+    /** Like {@link #postgres}, with the addresses that work until the server restarts. */
+    public PostgresConfig runningPostgres() {
+        return postgres().withListen(address.inForce());
+    }
+
+    /** Notices where a server that has started listens. It blocks, and any thread may call it. */
+    public void lookAtServer(Path dataDir) {
+        address.look(dataDir);
+    }
+
+    /** Takes over the address in the previous agent's key. Call {@link #lookAtServer} first. */
+    public void continueFrom(Member stored) {
+        stored.addresses()
+                .connUrl()
+                .flatMap(UrlPlace::parse)
+                .map(place -> new HostPort(place.host(), place.port().orElse(5432)))
+                .ifPresent(address::inherit);
+    }
+
     /** Takes over which of their two passwords these roles have. */
     public void usePasswords(List<Credentials> roles) {
         checkedRoles = List.copyOf(roles);
@@ -164,31 +190,24 @@ public final class AgentConfiguration implements ConfigurationSource {
 
     @Override
     public Self self(boolean canRewind) {
-        if (self == null || self.rejoin().canRewind() != canRewind) {
-            self = build(canRewind);
+        PostgresConfig.Listen listen = address.inForce();
+        if (self == null
+                || self.rejoin().canRewind() != canRewind
+                || !listen.equals(listenOfSelf)) {
+            listenOfSelf = listen;
+            self = build(canRewind, listen);
         }
         return self;
     }
 
-    private Self build(boolean canRewind) {
+    private Self build(boolean canRewind, PostgresConfig.Listen listen) {
         PostgresConfig postgres = effective.postgres();
-        PostgresConfig.Listen listen = postgres.listen();
-        String host =
-                listen.connectHost().contains(":")
-                        ? "[" + listen.connectHost() + "]"
-                        : listen.connectHost();
         Member.Addresses addresses =
                 new Member.Addresses(
-                        Optional.of(
-                                "postgres://"
-                                        + host
-                                        + ":"
-                                        + listen.connectPort()
-                                        + "/"
-                                        + listen.database()),
+                        Optional.of(listen.url()),
                         Optional.of(apiUrl),
                         listen.proxyAddress()
-                                .map(address -> "postgres://" + address + "/" + listen.database()),
+                                .map(proxy -> "postgres://" + proxy + "/" + listen.database()),
                         Optional.of(token));
         Self own =
                 new Self(
@@ -307,6 +326,7 @@ public final class AgentConfiguration implements ConfigurationSource {
         boolean changed = !fresh.equals(effective);
         List<String> before = effective.warnings();
         effective = fresh;
+        address.configure(fresh.postgres().listen());
         if (changed) {
             warn(fresh, before);
         }

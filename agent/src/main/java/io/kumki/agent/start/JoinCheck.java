@@ -13,6 +13,7 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SharedAddress;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -25,8 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Waits for etcd before the loop begins, and checks that this node may join under its name. On the
- * loop's context.
+ * Waits for etcd before the loop begins, and checks that this node may join under its name and
+ * addresses. On the loop's context.
  */
 public final class JoinCheck {
 
@@ -39,6 +40,8 @@ public final class JoinCheck {
     private final Parts parts;
     private final BooleanSupplier ending;
     private final Promise<ClusterView> result = Promise.promise();
+    private int failedReads;
+    private Duration waitedForKey = Duration.ZERO;
 
     /** The suppliers follow a reload of the configuration. */
     public record Parts(
@@ -46,6 +49,7 @@ public final class JoinCheck {
             Supplier<ClientSSLOptions> peerTls,
             AgentConfiguration configuration,
             ClusterClaim.Owner owner,
+            OwnAddresses addresses,
             OperatorStore store,
             PostgresServer server,
             LoopClock clock) {}
@@ -58,11 +62,11 @@ public final class JoinCheck {
 
     /** Fails with a message for the operator if this node must not join. */
     public Future<ClusterView> run() {
-        reachStore(1);
+        reachStore();
         return result.future();
     }
 
-    private void reachStore(int attempt) {
+    private void reachStore() {
         parts.store()
                 .read()
                 .compose(view ->
@@ -80,22 +84,28 @@ public final class JoinCheck {
                                 .onSuccess(refusal ->
                                         refusal.ifPresentOrElse(
                                                 result::fail, () -> checkName(view))))
-                .onFailure(failure -> {
-                    LOG.atError()
-                            .addKeyValue("attempt", attempt)
-                            .addKeyValue("error", failure.getMessage())
-                            .log(
-                                    "etcd can't be reached; no data is touched, next try in "
-                                            + STORE_RETRY.toSeconds()
-                                            + " s");
-                    UnprovenPrimary.stop(
-                                    parts.server(), parts.configuration().initialSettings().pause())
-                            .onComplete(_ ->
-                                    parts.clock()
-                                            .schedule(
-                                                    STORE_RETRY,
-                                                    () -> reachStoreAgain(attempt + 1)));
-                });
+                .onFailure(this::storeFailed);
+    }
+
+    private void storeFailed(Throwable failure) {
+        failedReads++;
+        LOG.atError()
+                .addKeyValue("attempt", failedReads)
+                .addKeyValue("error", failure.getMessage())
+                .log(
+                        "etcd can't be reached; no data is touched, next try in "
+                                + STORE_RETRY.toSeconds()
+                                + " s");
+        tryAgain();
+    }
+
+    private void tryAgain() {
+        stopPrimary().onComplete(_ -> parts.clock().schedule(STORE_RETRY, this::reachStoreAgain));
+    }
+
+    private Future<Void> stopPrimary() {
+        return UnprovenPrimary.stop(
+                parts.server(), parts.configuration().initialSettings().pause());
     }
 
     private Future<Optional<String>> foreignData(ClusterView view) {
@@ -129,9 +139,9 @@ public final class JoinCheck {
                                 : Future.succeededFuture(Optional.empty()));
     }
 
-    private void reachStoreAgain(int attempt) {
+    private void reachStoreAgain() {
         if (!ending.getAsBoolean()) {
-            reachStore(attempt);
+            reachStore();
         }
     }
 
@@ -145,7 +155,7 @@ public final class JoinCheck {
                         .map(Member::addresses)
                         .flatMap(Member.Addresses::apiUrl);
         if (url.isEmpty()) {
-            result.complete(view);
+            checkAddresses(view);
             return;
         }
         NameCheck.answers(vertx, parts.clock(), url.get(), parts.peerTls().get(), NameCheck.LIMIT)
@@ -176,8 +186,35 @@ public final class JoinCheck {
                                         "this name resolves to this host, so it doesn't show"
                                                 + " whether another node has the same name");
                     }
-                    result.complete(view);
+                    checkAddresses(view);
                 })
                 .onFailure(failure -> result.fail(String.valueOf(failure.getMessage())));
+    }
+
+    private void checkAddresses(ClusterView view) {
+        parts.addresses()
+                .atStart(view)
+                .onSuccess(obstacle ->
+                        obstacle.ifPresentOrElse(
+                                found -> addressIsTaken(found, view), () -> result.complete(view)))
+                .onFailure(this::storeFailed);
+    }
+
+    /** A new etcd leader restarts all leases, so an abandoned key may last for two ttls. */
+    private void addressIsTaken(OwnAddresses.Obstacle obstacle, ClusterView view) {
+        Duration longest = view.settings().timing().ttl().multipliedBy(2);
+        if (!obstacle.mayExpire() || waitedForKey.compareTo(longest) > 0) {
+            String refusal = "Can't start; " + obstacle.reason() + ". " + SharedAddress.REMEDY;
+            stopPrimary().onComplete(_ -> result.fail(refusal));
+            return;
+        }
+        if (waitedForKey.isZero()) {
+            LOG.atWarn()
+                    .addKeyValue("reason", obstacle.reason())
+                    .addKeyValue("remedy", SharedAddress.REMEDY)
+                    .log("this member's address is taken, so it waits for the other key to expire");
+        }
+        waitedForKey = waitedForKey.plus(STORE_RETRY);
+        tryAgain();
     }
 }

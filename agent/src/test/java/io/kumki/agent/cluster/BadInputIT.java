@@ -153,6 +153,12 @@ class BadInputIT {
             twin.set("name", "n1");
             assertThat(failsToStart(twin))
                     .contains("Can't start; there is already a node named 'n1' running");
+
+            twin.set("name", "n2");
+            twin.set("restapi.connect_address", "127.0.0.1:" + first.restPort);
+            assertThat(failsToStart(twin))
+                    .contains("member n1 of cluster it answers at this member's restapi.connect_");
+            assertThat(twin.data()).doesNotExist();
             assertThat(first.leads()).isTrue();
         }
     }

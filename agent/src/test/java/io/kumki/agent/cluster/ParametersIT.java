@@ -3,6 +3,7 @@ package io.kumki.agent.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.kumki.dcs.FreePort;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -102,6 +103,11 @@ class ParametersIT {
         TestNode standby = cluster.others(leader).getFirst();
         patch(leader, "'max_files_per_process': 900");
         awaitReason(standby, "max_files_per_process", "1000", "900");
+        String file = Files.readString(standby.config());
+        refusesAddressesThatCannotWork(standby, leader, file);
+        int newPort = FreePort.next();
+        moveServer(standby, newPort);
+        assertThat(publishedPort(standby)).isEqualTo(standby.pgPort);
         standby.killAgent();
         standby.start();
         awaitReason(standby, "max_files_per_process", "1000", "900");
@@ -117,6 +123,12 @@ class ParametersIT {
                 () -> leader.json("/cluster").toString());
         // a new agent first rewrites the standby's settings, and refuses a restart meanwhile
         cluster.awaitDecision(standby, "follower.streams");
+        assertThat(publishedPort(standby)).isEqualTo(standby.pgPort);
+        restart(standby);
+        Await.until(
+                "the new port", SOON, () -> publishedPort(standby) == newPort, standby::logTail);
+        reload(standby, file);
+        awaitReason(standby, "port", "" + newPort, "" + standby.pgPort);
         restart(standby);
         assertThat(standby.query("SHOW max_files_per_process")).isEqualTo("900");
         patch(leader, "'max_files_per_process': null");
@@ -129,6 +141,56 @@ class ParametersIT {
                         cluster.nodes.stream()
                                 .noneMatch(node -> node.json("/patroni").has("pending_restart")),
                 cluster::describe);
+    }
+
+    private static void refusesAddressesThatCannotWork(TestNode node, TestNode other, String file) {
+        String taken = "localhost:" + other.pgPort;
+        reload(node, new YamlFile(file).set("postgresql.connect_address", taken).text());
+        awaitLog(node, "have the same postgresql.connect_address");
+
+        reload(
+                node,
+                new YamlFile(file)
+                        .set("restapi.listen", "127.0.0.1:" + other.pgPort)
+                        .set("restapi.connect_address", "127.0.0.1:" + other.pgPort)
+                        .text());
+        awaitLog(node, "REST API keeps its old settings");
+        assertThat(published(node).path("api_url").asText()).isEqualTo(node.url("/patroni"));
+        node.writeConfig(file);
+    }
+
+    private static void moveServer(TestNode node, int port) {
+        node.set("postgresql.listen", "127.0.0.1:" + port);
+        node.set("postgresql.connect_address", "127.0.0.1:" + port);
+        TestNode.signal("HUP", node.agentPid());
+        Await.until(
+                "the new port to wait for a restart in the key of " + node.name,
+                SOON,
+                () -> published(node).path("pending_restart_reason").has("port"),
+                node::logTail);
+    }
+
+    private static void reload(TestNode node, String file) {
+        node.writeConfig(file);
+        TestNode.signal("HUP", node.agentPid());
+    }
+
+    private static void awaitLog(TestNode node, String text) {
+        Await.until(text, SOON, () -> node.logText().contains(text), node::logTail);
+    }
+
+    private static int publishedPort(TestNode node) {
+        return published(node).path("port").asInt();
+    }
+
+    private static JsonNode published(TestNode node) {
+        return cluster.leader()
+                .json("/cluster")
+                .path("members")
+                .valueStream()
+                .filter(member -> member.path("name").asText().equals(node.name))
+                .findFirst()
+                .orElseThrow();
     }
 
     /** Lowered on the primary first, raised on the standby first: replay never stops. */

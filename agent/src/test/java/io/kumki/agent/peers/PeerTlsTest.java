@@ -12,6 +12,7 @@ import io.kumki.dcs.TimeLimit;
 import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.json.Recipient;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.restapi.NodeControl.FailsafeCall;
 import io.kumki.restapi.Versions;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -327,7 +329,11 @@ class PeerTlsTest {
         String theirs = "b".repeat(32);
         HttpPeers peers =
                 new HttpPeers(
-                        vertx, clock, Optional::empty, ClientSSLOptions::new, ApiToken.parse(own));
+                        vertx,
+                        clock,
+                        Optional::empty,
+                        ClientSSLOptions::new,
+                        Optional.of(new HttpPeers.Caller("shop", new ApiToken(own))));
         Member member =
                 Member.nameOnly(new MemberName("n2"))
                         .withAddresses(
@@ -338,9 +344,57 @@ class PeerTlsTest {
                                         ApiToken.parse(theirs)));
 
         await(peers.read(member, "/facts", LIMIT));
-        await(peers.upgradeFiles(url, 0, LIMIT));
+        await(peers.upgradeFiles(member, 0, LIMIT));
 
         assertThat(shown).containsExactly(theirs, own);
+    }
+
+    /** The server ignores the names in a request, as Patroni does. */
+    @Test
+    void aMemberAtAnotherOnesAddressNeitherVotesNorAgreesForIt() {
+        List<Recipient> named = Collections.synchronizedList(new ArrayList<>());
+        String status = "{\"patroni\": {\"scope\": \"shop\", \"name\": \"n2\"}}";
+        HttpServer server =
+                await(
+                        vertx.createHttpServer()
+                                .requestHandler(request -> {
+                                    named.add(Recipient.ofHeaders(request::getHeader));
+                                    boolean failsafe = request.uri().equals("/failsafe");
+                                    request.response().end(failsafe ? "Accepted" : status);
+                                })
+                                .listen(0, "127.0.0.1"));
+        String url = "http://127.0.0.1:" + server.actualPort() + "/patroni";
+        HttpPeers peers =
+                new HttpPeers(
+                        vertx,
+                        clock,
+                        Optional::empty,
+                        ClientSSLOptions::new,
+                        Optional.of(new HttpPeers.Caller("shop", new ApiToken("a".repeat(32)))));
+        MemberName owner = new MemberName("n2");
+        MemberName clone = new MemberName("n3");
+        FailsafeCall call =
+                new FailsafeCall(new MemberName("n1"), "postgres://a/", url, Optional.empty());
+
+        SortedMap<MemberName, PeerAnswer> votes =
+                await(
+                        peers.ask(
+                                List.of(Member.reachedBy(owner, url), Member.reachedBy(clone, url)),
+                                LIMIT));
+        SortedMap<MemberName, Peers.FailsafeReply> replies =
+                await(
+                        peers.askFailsafe(
+                                new TreeMap<>(Map.of(owner, url, clone, url)), call, LIMIT));
+
+        assertThat(votes.get(owner)).isInstanceOf(PeerAnswer.NoPosition.class);
+        assertThat(votes.get(clone)).asString().contains("belongs to member n2 of cluster shop");
+        assertThat(replies.get(clone)).isInstanceOf(Peers.FailsafeReply.Refused.class);
+        assertThat(named)
+                .containsOnly(
+                        Recipient.of(Optional.of("shop"), owner),
+                        Recipient.of(Optional.of("shop"), clone));
+        assertThat(await(peers.memberAt(url, LIMIT)))
+                .contains(Recipient.of(Optional.of("shop"), owner));
     }
 
     private Optional<String> nameCheck(String url, ClientSSLOptions tls) {

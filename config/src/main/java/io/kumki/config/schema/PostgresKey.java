@@ -15,7 +15,8 @@ public enum PostgresKey implements Key {
                     .variable("POSTGRESQL_LISTEN")),
     CONNECT_ADDRESS(
             key("postgresql.connect_address", Form.SERVER_ADDRESS)
-                    .means("where members and clients reach it")
+                    .means(
+                            "where members and clients reach it. If it needs a new `listen`, it waits for the same restart")
                     .requiredStrictly()
                     .derivedDefault("first of `listen`")
                     .variable("POSTGRESQL_CONNECT_ADDRESS")),

@@ -15,7 +15,7 @@ import io.kumki.ctl.session.Groups;
 import io.kumki.ctl.session.Session;
 import io.kumki.ctl.sql.Login;
 import io.kumki.dcs.cluster.Member;
-import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.json.Recipient;
 import io.kumki.health.EtcdOutage;
 import io.kumki.health.Evidence;
 import io.kumki.health.FactsJson;
@@ -79,7 +79,7 @@ public record Doctor(Session session, ClusterAccess cluster, Set<Check> skipped)
             return List.of();
         }
         String scheme = config.value("restapi.certfile").isPresent() ? "https://" : "http://";
-        Member local = Member.reachedBy(new MemberName("the local agent"), scheme + address.get());
+        Member local = Member.reachedBy(Recipient.LOCAL_AGENT, scheme + address.get());
         try {
             return EtcdOutage.in(session.api().get(local, "verdict").json());
         } catch (ApiUnreachableException | CtlException e) {

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ public final class Session {
 
     private @Nullable CtlConfig config;
     private @Nullable MemberApi api;
+    private volatile Optional<String> lastOpened = Optional.empty();
 
     Session(
             Surroundings surroundings,
@@ -85,12 +87,14 @@ public final class Session {
     }
 
     /**
+     * Its requests are for members of the cluster that was opened last.
+     *
      * @throws CtlException if a certificate or key of the configuration can't be used
      */
     public MemberApi api() {
         MemberApi known = api;
         if (known == null) {
-            known = new MemberApi(config().rest());
+            known = new MemberApi(config().rest(), () -> lastOpened);
             api = known;
         }
         return known;
@@ -111,6 +115,7 @@ public final class Session {
     }
 
     private ClusterAccess open(String name, boolean citus, OptionalInt group) {
+        lastOpened = Optional.of(name);
         OptionalInt shown = citus && group.isEmpty() ? OptionalInt.of(0) : group;
         OperatorStore store =
                 surroundings

@@ -139,7 +139,7 @@ class ApiTlsIT {
                         Member.WalProgress.UNKNOWN,
                         Tags.NONE,
                         0);
-        return new MemberApi(access).get(member, "config").status();
+        return new MemberApi(access, Optional::empty).get(member, "config").status();
     }
 
     private static Optional<String> path(String name) {
@@ -195,10 +195,13 @@ class ApiTlsIT {
 
     @Test
     void unusable_files_are_named() {
-        assertThatThrownBy(() -> new MemberApi(access("nosuch.pem", "", "", false)))
+        assertThatThrownBy(() ->
+                        new MemberApi(access("nosuch.pem", "", "", false), Optional::empty))
                 .isInstanceOf(CtlException.class)
                 .hasMessageContaining("nosuch.pem");
-        assertThatThrownBy(() -> new MemberApi(access("ca.pem", "client.pem", "san", false)))
+        assertThatThrownBy(() ->
+                        new MemberApi(
+                                access("ca.pem", "client.pem", "san", false), Optional::empty))
                 .isInstanceOf(CtlException.class)
                 .hasMessageContaining("san: it holds no usable private key");
     }

@@ -1,5 +1,7 @@
 package io.kumki.restapi.server;
 
+import io.kumki.dcs.json.Recipient;
+import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.NodeView;
 import io.kumki.restapi.http.Answer;
 import io.kumki.restapi.http.Endpoint;
@@ -77,7 +79,7 @@ final class Routes implements Handler<HttpServerRequest> {
         this.audit = new AuditLog(vertx);
         this.access = access;
 
-        router.route().handler(this::logWhenAnswered);
+        router.route().handler(this::logWhenAnswered).handler(this::checkRecipient);
         // the router tries routes in order, and nearly all requests are health checks
         healthRoute().handler(this::knownHealthCheck);
         endpoints.forEach(this::add);
@@ -185,6 +187,20 @@ final class Routes implements Handler<HttpServerRequest> {
         String[] parts = methodAndSegment.split(" ", 2);
         return router.route(HttpMethod.valueOf(parts[0]), "/" + parts[1] + "/*")
                 .useNormalizedPath(false);
+    }
+
+    /** Refuses a request that names another member or cluster. */
+    private void checkRecipient(RoutingContext context) {
+        Recipient named = Recipient.ofHeaders(context.request()::getHeader);
+        if (named.equals(Recipient.ANY)) {
+            context.next();
+            return;
+        }
+        NodeSnapshot node = view.snapshot();
+        refuseOrContinue(
+                context,
+                named.refusalBy(new Recipient(Optional.of(node.scope()), Optional.of(node.name())))
+                        .map(why -> Answer.text(Recipient.MISDIRECTED, Answer.shown(why))));
     }
 
     private void checkClient(RoutingContext context, Endpoint endpoint) {

@@ -5,6 +5,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.features.roles.RoleListener;
 import io.kumki.agent.node.Companion;
 import io.kumki.dcs.GroupStore;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.restapi.CitusEvent;
 import io.kumki.restapi.CitusStatus;
 import io.vertx.core.Future;
@@ -19,13 +20,10 @@ public sealed interface CitusNode extends Companion, RoleListener
     /** The coordinator's group number. */
     int COORDINATOR = 0;
 
-    /**
-     * Sends an event to the REST API at a member's {@code api_url}; fails unless it answers 200 in
-     * time.
-     */
+    /** Sends an event to a member's REST API; fails unless it answers 200 in time. */
     @FunctionalInterface
     interface Messenger {
-        Future<Void> send(String apiUrl, CitusEvent event, Duration limit);
+        Future<Void> send(Member member, CitusEvent event, Duration limit);
     }
 
     static CitusNode of(

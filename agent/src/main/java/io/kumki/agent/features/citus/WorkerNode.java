@@ -119,8 +119,8 @@ final class WorkerNode implements CitusNode {
             CitusEvent event, SortedMap<Integer, ClusterView> groups, Duration limit) {
         return groups.getOrDefault(COORDINATOR, ClusterView.EMPTY)
                 .leaderMember()
-                .flatMap(leader -> leader.addresses().apiUrl())
-                .map(url -> messenger.send(url, event, limit))
+                .filter(leader -> leader.addresses().apiUrl().isPresent())
+                .map(leader -> messenger.send(leader, event, limit))
                 .orElseGet(Future::succeededFuture);
     }
 

@@ -6,6 +6,7 @@ import io.kumki.agent.features.procedure.JobRunner;
 import io.kumki.agent.features.procedure.JobThread;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ProcedureKind;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.procedure.JobResult;
@@ -37,10 +38,10 @@ public final class LocalUpgradeJobs implements JobRunner.Port<UpgradeJob> {
     private @Nullable UpgradeWork work;
     private volatile UpgradeDisk disk = UpgradeDisk.CLEAN;
 
-    /** Gets a {@link #part} from the agent at that URL. Called on any thread; it ends by itself. */
+    /** Gets a {@link #part} from that member. Called on any thread; it ends by itself. */
     @FunctionalInterface
     public interface Download {
-        Future<Buffer> part(String url, long offset);
+        Future<Buffer> part(Member leader, long offset);
     }
 
     public LocalUpgradeJobs(

@@ -9,6 +9,7 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.dcs.cluster.Lsn;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ProcedureRun;
 import io.kumki.dcs.cluster.UpgradePlans;
@@ -234,14 +235,14 @@ final class UpgradeWork {
     }
 
     private byte[] part(Order order, long offset) throws IOException, InterruptedException {
-        String url =
+        Member leader =
                 order.s
                         .cluster()
                         .leaderMember()
-                        .flatMap(leader -> leader.addresses().apiUrl())
+                        .filter(member -> member.addresses().apiUrl().isPresent())
                         .orElseThrow(() -> new IOException("the leader has no REST address"));
         try {
-            return download.part(url, offset)
+            return download.part(leader, offset)
                     .toCompletionStage()
                     .toCompletableFuture()
                     .get()

@@ -92,8 +92,8 @@ public record LocalAddress(String host, int port) {
                 .findFirst();
     }
 
-    /** {@code postmaster.opts} holds the command line of the last start. */
-    private static Optional<String> startedWith(Path dataDir) {
+    /** The {@code listen_addresses} on the command line of the last start. Blocks. */
+    public static Optional<String> startedWith(Path dataDir) {
         return read(dataDir.resolve("postmaster.opts"))
                 .flatMap(line ->
                         STARTED_WITH

@@ -5,6 +5,7 @@ import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.Groups;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.SharedAddress;
 import java.util.List;
 import java.util.stream.Collectors;
 
@@ -20,7 +21,7 @@ public record Selection(RoleFilter role, List<String> names) {
     /**
      * Prints the table and picks the members.
      *
-     * @throws CtlException if there are none
+     * @throws CtlException if there are none, or if one shares its REST address
      */
     List<Member> choose(ClusterCommand command, ClusterAccess cluster, Groups groups) {
         return choose(command, cluster, groups, "'" + role + "'");
@@ -36,15 +37,31 @@ public record Selection(RoleFilter role, List<String> names) {
             throw new CtlException(cluster.name() + " cluster doesn't have any members");
         }
         command.printMembers(cluster, groups);
-        if (names.isEmpty()) {
-            return members;
-        }
         List<Member> kept =
-                members.stream().filter(member -> names.contains(member.name().value())).toList();
+                members.stream()
+                        .filter(member -> names.isEmpty() || names.contains(member.name().value()))
+                        .toList();
         if (kept.isEmpty()) {
             throw new CtlException("No " + shownRole + " among provided members");
         }
+        kept.forEach(member -> requireOwnAddress(member, groups, SharedAddress.Service.REST));
         return kept;
+    }
+
+    /**
+     * Checks that the member's address for this service can't lead to another member.
+     *
+     * @throws CtlException if another member publishes it too
+     */
+    public static void requireOwnAddress(
+            Member member, Groups groups, SharedAddress.Service service) {
+        for (SharedAddress shared : SharedAddress.of(member, groups.members())) {
+            if (shared.service() == service) {
+                throw new CtlException(
+                        "%s, so this command could reach the wrong member. %s"
+                                .formatted(shared.text(), SharedAddress.REMEDY));
+            }
+        }
     }
 
     /** Asks before the action runs. */

@@ -1,9 +1,12 @@
 package io.kumki.ctl.command.inspect;
 
+import io.kumki.ctl.command.base.Selection;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.members.RoleFilter;
 import io.kumki.ctl.members.ServerAddress;
 import io.kumki.ctl.session.Groups;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.SharedAddress;
 import java.util.Comparator;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -39,8 +42,16 @@ final class MemberChoice {
         return role().members(groups).stream()
                 .filter(m -> member == null || m.name().value().equals(member))
                 .sorted(Comparator.comparing(m -> !m.status().running()))
-                .flatMap(m -> ServerAddress.of(m).stream())
+                .flatMap(m -> addressOf(m, groups).stream())
                 .findFirst();
+    }
+
+    /** All standbys use the leader's address, so another member's mistake doesn't block it. */
+    private static Optional<ServerAddress> addressOf(Member chosen, Groups groups) {
+        if (!groups.viewOf(chosen).leadership().heldBy(chosen.name())) {
+            Selection.requireOwnAddress(chosen, groups, SharedAddress.Service.SERVER);
+        }
+        return ServerAddress.of(chosen);
     }
 
     String noConnection() {
