@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  */
 public final class HostNames extends InetAddressResolverProvider {
 
-    private static final LastAddresses ADDRESSES = new LastAddresses();
+    private static final LastAddresses ADDRESSES = new LastAddresses(Denials::denied);
 
     @Override
     public InetAddressResolver get(Configuration configuration) {

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +39,14 @@ final class LastAddresses {
     private final Map<String, List<InetAddress>> known = new ConcurrentHashMap<>();
     private final Map<String, Lookup> running = new ConcurrentHashMap<>();
     private final Map<String, Boolean> failing = new ConcurrentHashMap<>();
+    private final Predicate<String> denied;
+
+    /**
+     * @param denied whether DNS denies a host whose lookup has failed; may block
+     */
+    LastAddresses(Predicate<String> denied) {
+        this.denied = denied;
+    }
 
     /** Blocks until the lookup ends only if the host has no last address. */
     List<InetAddress> of(String host, Callable<List<InetAddress>> resolver)
@@ -75,24 +84,8 @@ final class LastAddresses {
 
     private void start(String host, Callable<List<InetAddress>> resolver, Lookup lookup) {
         Background.platform("name-lookup")
-                .call(resolver)
+                .call(() -> lookUp(host, resolver, lookup.patience()))
                 .onComplete(result -> {
-                    Duration took = lookup.patience().elapsed();
-                    if (result.succeeded()) {
-                        found(host, result.result());
-                    } else if (took.compareTo(SLOW) < 0
-                            && !String.valueOf(result.cause().getMessage())
-                                    .contains("Temporary failure")) {
-                        known.remove(host);
-                        failing.remove(host);
-                    } else if (known.containsKey(host)) {
-                        warnOnce(host, took);
-                    }
-                    if (result.succeeded() && took.compareTo(SLOW) > 0) {
-                        warnOnce(host, took);
-                    } else if (result.succeeded() && failing.remove(host) != null) {
-                        LOG.atInfo().addKeyValue("host", host).log("the name server answers again");
-                    }
                     running.remove(host);
                     if (result.succeeded()) {
                         lookup.result().complete(result.result());
@@ -100,6 +93,28 @@ final class LastAddresses {
                         lookup.result().completeExceptionally(result.cause());
                     }
                 });
+    }
+
+    private List<InetAddress> lookUp(
+            String host, Callable<List<InetAddress>> resolver, Deadline begun) throws Exception {
+        try {
+            List<InetAddress> addresses = resolver.call();
+            found(host, addresses);
+            if (begun.elapsed().compareTo(SLOW) > 0) {
+                warnOnce(host, begun.elapsed());
+            } else if (failing.remove(host) != null) {
+                LOG.atInfo().addKeyValue("host", host).log("the name server answers again");
+            }
+            return addresses;
+        } catch (UnknownHostException e) {
+            if (known.containsKey(host) && !denied.test(host)) {
+                warnOnce(host, begun.elapsed());
+            } else {
+                known.remove(host);
+                failing.remove(host);
+            }
+            throw e;
+        }
     }
 
     private void found(String host, List<InetAddress> addresses) {

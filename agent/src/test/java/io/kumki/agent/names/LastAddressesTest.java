@@ -2,11 +2,14 @@ package io.kumki.agent.names;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,7 +22,8 @@ class LastAddressesTest {
     private static final List<InetAddress> FIRST = List.of(InetAddress.ofLiteral("192.0.2.1"));
     private static final List<InetAddress> SECOND = List.of(InetAddress.ofLiteral("192.0.2.2"));
 
-    private final LastAddresses addresses = new LastAddresses();
+    private final Set<String> denied = ConcurrentHashMap.newKeySet();
+    private final LastAddresses addresses = new LastAddresses(denied::contains);
 
     @BeforeEach
     void lookUpOnce() throws UnknownHostException {
@@ -49,9 +53,18 @@ class LastAddressesTest {
     }
 
     @Test
-    void aNameServerThatIsDownLeavesTheLastAddress() throws UnknownHostException {
-        assertThat(addresses.of("m1", failing("Temporary failure in name resolution")))
-                .isEqualTo(FIRST);
+    void onlyADenialRemovesTheLastAddress() throws UnknownHostException {
+        assertThat(addresses.of("m1", failing("Name or service not known"))).isEqualTo(FIRST);
+        assertThat(addresses.inDoubt("m1")).isTrue();
+
+        denied.add("m1");
+        while (addresses.last("m1").isPresent() || addresses.inDoubt("m1")) {
+            // a host in doubt gets its last address without waiting for the lookup
+            catchThrowable(() -> addresses.of("m1", failing("Temporary failure")));
+        }
+
+        assertThatThrownBy(() -> addresses.of("m1", failing("Temporary failure")))
+                .isInstanceOf(UnknownHostException.class);
     }
 
     @Test

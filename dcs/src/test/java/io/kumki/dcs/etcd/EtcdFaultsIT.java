@@ -99,7 +99,7 @@ class EtcdFaultsIT {
 
     @Test
     void members_that_dns_records_name_are_found_once_they_are_there() throws IOException {
-        try (SrvServer dns = new SrvServer()) {
+        try (TestNameServer dns = new TestNameServer()) {
             EtcdConfig.Srv srv = new EtcdConfig.Srv("example.org", "");
             EtcdClusterStore store =
                     StoreTests.open(

@@ -14,11 +14,11 @@ import org.junit.jupiter.api.Test;
 /** DNS records of etcd, asked from a name server of ours. */
 class ServiceRecordsTest {
 
-    private SrvServer dns;
+    private TestNameServer dns;
 
     @BeforeEach
     void start() throws IOException {
-        dns = new SrvServer();
+        dns = new TestNameServer();
     }
 
     @AfterEach

@@ -1,12 +1,12 @@
 package io.kumki.ctl.install.machine;
 
+import io.kumki.common.net.NameServers;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.install.system.Ports;
 import io.kumki.ctl.setup.Bundle;
 import io.kumki.ctl.setup.Machine;
 import io.kumki.ctl.setup.MachineBundle;
 import io.kumki.ctl.setup.MemberNetworks;
-import io.kumki.dcs.etcd.ServiceRecords;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
@@ -61,7 +61,7 @@ public final class MachineNetwork {
     /** HAProxy follows a name only through DNS, and gives up one that stays unknown there. */
     private static void requireInDns(String name) {
         try {
-            ServiceRecords.requireKnown(name);
+            NameServers.records(name, "A");
         } catch (NamingException e) {
             throw new CtlException(
                     "the name server doesn't know %s (%s). HAProxy reads neither /etc/hosts nor the search domains. Add the name to DNS, or describe this machine by its address"

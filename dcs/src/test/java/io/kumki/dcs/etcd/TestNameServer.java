@@ -8,6 +8,7 @@ import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -17,30 +18,38 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.naming.Context;
 
 /**
- * A name server on loopback that knows SRV records only. While it is open, JNDI asks it instead of
- * the system's.
+ * A name server on loopback with SRV records and addresses. While it is open, JNDI asks it instead
+ * of the system's.
  */
-final class SrvServer implements AutoCloseable {
+public final class TestNameServer implements AutoCloseable {
 
     private static final int HEADER = 12;
+    private static final int A = 1;
+    private static final int AAAA = 28;
     private static final int SRV = 33;
     private static final int NO_SUCH_NAME = 3;
 
     private final DatagramSocket socket;
     private final Map<String, List<String>> records = new ConcurrentHashMap<>();
+    private final Map<String, Integer> errors = new ConcurrentHashMap<>();
     private final List<String> asked = new CopyOnWriteArrayList<>();
 
-    SrvServer() throws IOException {
+    public TestNameServer() throws IOException {
         socket = new DatagramSocket(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
         System.setProperty(Context.PROVIDER_URL, "dns://127.0.0.1:" + socket.getLocalPort());
         Thread.ofVirtual().start(this::serve);
     }
 
     /**
-     * @param values {@code PRIORITY WEIGHT PORT HOST}
+     * @param values {@code PRIORITY WEIGHT PORT HOST}, or an address
      */
-    void put(String name, String... values) {
+    public void put(String name, String... values) {
         records.put(name, List.of(values));
+    }
+
+    /** Questions for the name get this response code of RFC 1035. */
+    public void fail(String name, int code) {
+        errors.put(name, code);
     }
 
     /** All names that were asked for, in order. */
@@ -74,30 +83,46 @@ final class SrvServer implements AutoCloseable {
         }
         int questionEnd = at + 5;
         asked.add(name.toString());
-        List<String> found = records.getOrDefault(name.toString(), List.of());
+        int type = query[at + 2];
+        List<String> found =
+                records.getOrDefault(name.toString(), List.of()).stream()
+                        .filter(record -> typeOf(record) == type)
+                        .toList();
+        int code = records.containsKey(name.toString()) ? 0 : NO_SUCH_NAME;
 
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         DataOutputStream out = new DataOutputStream(bytes);
         out.write(query, 0, 2); // the query's id
-        out.writeShort(0x8580 | (found.isEmpty() ? NO_SUCH_NAME : 0));
+        out.writeShort(0x8580 | errors.getOrDefault(name.toString(), code));
         out.writeShort(1);
         out.writeShort(found.size());
         out.writeInt(0);
         out.write(query, HEADER, questionEnd - HEADER);
         for (String record : found) {
-            String[] fields = record.split(" ", 4);
-            byte[] host = encoded(fields[3]);
+            byte[] data =
+                    type == SRV ? service(record) : InetAddress.ofLiteral(record).getAddress();
             out.writeShort(0xC000 | HEADER); // the name of the question
-            out.writeShort(SRV);
+            out.writeShort(type);
             out.writeShort(1);
             out.writeInt(0);
-            out.writeShort(6 + host.length);
-            for (int i = 0; i < 3; i++) {
-                out.writeShort(Integer.parseInt(fields[i]));
-            }
-            out.write(host);
+            out.writeShort(data.length);
+            out.write(data);
         }
         return bytes.toByteArray();
+    }
+
+    private static int typeOf(String record) {
+        return record.contains(" ") ? SRV : record.contains(":") ? AAAA : A;
+    }
+
+    private static byte[] service(String record) {
+        String[] fields = record.split(" ", 4);
+        byte[] host = encoded(fields[3]);
+        ByteBuffer data = ByteBuffer.allocate(6 + host.length);
+        for (int i = 0; i < 3; i++) {
+            data.putShort((short) Integer.parseInt(fields[i]));
+        }
+        return data.put(host).array();
     }
 
     private static byte[] encoded(String host) {
