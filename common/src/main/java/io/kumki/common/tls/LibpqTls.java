@@ -20,7 +20,7 @@ import org.postgresql.ssl.WrappedFactory;
  *
  * <p>The files are read for each connection: renewed ones count at once. pgjdbc's own factory knows
  * RSA keys of PKCS#8 without a password only, and no revocation lists. The host name is verified by
- * pgjdbc after the handshake.
+ * {@link HostVerifier} after the handshake.
  */
 public final class LibpqTls extends WrappedFactory {
 

@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Properties;
 import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -88,6 +89,25 @@ class LibpqTlsTest {
                 .contains(explained);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "[::1], true",
+        "[0:0:0:0:0:0:0:1], true",
+        "[0000::0001%1], true",
+        "[::FFFF:7F00:1], true",
+        "127.0.0.1, true",
+        "localhost, true",
+        "[::2], false",
+        "[1::], false",
+        "127.0.0.2, false",
+        "other, false"
+    })
+    void verifiesAnAddressInAnySpelling(String host, boolean verified) throws IOException {
+        SSLSession session = session("good", client("verify-full", "sslrootcert=ca.crt"));
+
+        assertThat(new HostVerifier().verify(host, session)).isEqualTo(verified);
+    }
+
     @Test
     void otherFailuresAreNotExplained() {
         assertThat(explain(new IOException("Connection refused"))).isEmpty();
@@ -106,6 +126,15 @@ class LibpqTlsTest {
     }
 
     private static String handshake(String server, LibpqTls client) throws IOException {
+        try {
+            return "connected as " + session(server, client).getLocalPrincipal();
+        } catch (SSLException e) {
+            assertThat(HandshakeFailure.isByCertificate(e)).isTrue();
+            return explain(e).orElseThrow();
+        }
+    }
+
+    private static SSLSession session(String server, LibpqTls client) throws IOException {
         InetAddress here = InetAddress.getLoopbackAddress();
         try (var listener = new ServerSocket(0, 1, here);
                 var socket = (SSLSocket) client.createSocket(here, listener.getLocalPort());
@@ -120,10 +149,7 @@ class LibpqTlsTest {
             // the client reports the outcome
             var _ = Background.platform("server").run(accepted::startHandshake);
             socket.startHandshake();
-            return "connected as " + socket.getSession().getLocalPrincipal();
-        } catch (SSLException e) {
-            assertThat(HandshakeFailure.isByCertificate(e)).isTrue();
-            return explain(e).orElseThrow();
+            return socket.getSession();
         }
     }
 

@@ -69,7 +69,8 @@ public final class TestKeys {
         openssl(request.toArray(String[]::new));
         try {
             Files.writeString(
-                    directory.resolve("names"), "subjectAltName=DNS:localhost,IP:127.0.0.1\n");
+                    directory.resolve("names"),
+                    "subjectAltName=DNS:localhost,IP:127.0.0.1,IP:::1\n");
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

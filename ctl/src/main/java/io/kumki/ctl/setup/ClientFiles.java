@@ -3,9 +3,11 @@ package io.kumki.ctl.setup;
 import io.kumki.config.HostPort;
 import io.kumki.ctl.setup.Defaults.Choice;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** The files for applications, HAProxy and Prometheus. */
@@ -41,7 +43,7 @@ public final class ClientFiles {
         return "postgresql://%s@%s/%s?%s&%s%s"
                 .formatted(
                         cluster.clients().role(),
-                        String.join(",", hosts(cluster, port)),
+                        String.join(",", hosts(cluster.layout().servingClients(), port)),
                         cluster.clients().database(),
                         tls(cluster),
                         limits,
@@ -51,7 +53,9 @@ public final class ClientFiles {
     private static String jdbcUrl(Description cluster, int port, String limits) {
         return "jdbc:postgresql://%s/%s?user=%s&%s&%s%s"
                 .formatted(
-                        String.join(",", hosts(cluster, port)),
+                        cluster.layout().servingClients().stream()
+                                .map(machine -> jdbcHost(machine.address()) + ":" + port)
+                                .collect(Collectors.joining(",")),
                         cluster.clients().database(),
                         cluster.clients().role(),
                         tls(cluster),
@@ -59,8 +63,10 @@ public final class ClientFiles {
                         port == Machine.POOLER_PORT ? "" : "&targetServerType=primary");
     }
 
-    private static List<String> hosts(Description cluster, int port) {
-        return hosts(cluster.layout().servingClients(), port);
+    /** pgjdbc finds an IPv6 address in a certificate only if it is spelled as Java does. */
+    private static String jdbcHost(String host) {
+        return HostPort.inUrl(
+                HostPort.isIpv6(host) ? InetAddress.ofLiteral(host).getHostAddress() : host);
     }
 
     private static List<String> hosts(List<Machine> machines, int port) {
@@ -128,6 +134,7 @@ public final class ClientFiles {
                 .with(libpq + "_WITH_TIMEOUT", url(cluster, port, TimeLimits.SHORT.libpq()))
                 .with(jdbc + "_WITH_TIMEOUT", jdbcUrl(cluster, port, TimeLimits.SHORT.jdbc()))
                 .with("haproxy", HostPort.inUrl(cluster.haproxyHost()))
+                .with("haproxy_jdbc", jdbcHost(cluster.haproxyHost()))
                 .with("tls", tls(cluster))
                 .with("role", cluster.clients().role())
                 .with("database", cluster.clients().database());

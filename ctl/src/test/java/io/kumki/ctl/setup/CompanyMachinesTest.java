@@ -99,8 +99,12 @@ class CompanyMachinesTest {
         assertThat(client("connections.env"))
                 .contains(
                         "app@[fd00::99]:5000/",
-                        "//[fd00::99]:5002/",
-                        "[fd00::1]:5432,[fd00::3]:5432");
+                        "app@[fd00::99]:5002/",
+                        "app@[fd00::1]:5432,[fd00::3]:5432",
+                        "jdbc:postgresql://[fd00:0:0:0:0:0:0:99]:5000/",
+                        "jdbc:postgresql://[fd00:0:0:0:0:0:0:1]:5432,[fd00:0:0:0:0:0:0:3]:5432/")
+                .as("pgjdbc verifies only Java's spelling")
+                .doesNotContainPattern("jdbc:.*::");
         assertThat(client("prometheus.yml")).contains("'[fd00::1]:8008'");
     }
 
