@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Two nodes whose servers let nobody in without a client certificate: superuser, standby and
  * rewinder each show one of their own, with keys in three forms. The agents, too, answer only each
- * other and whoever shows a certificate.
+ * other and whoever shows a certificate. The servers publish a short IPv6 address.
  */
 class TlsIT {
 
@@ -27,6 +27,8 @@ class TlsIT {
             TestKeys keys = keys(cluster);
             for (TestNode node : cluster.nodes) {
                 node.writeConfig(restByCertificate(byCertificate(cluster.yaml(node), keys), keys));
+                node.set("postgresql.listen", "'::1,127.0.0.1:" + node.pgPort + "'");
+                node.set("postgresql.connect_address", "'[::1]:" + node.pgPort + "'");
                 node.asksOverTls(keys.context("postgres"));
                 node.jdbcOptions =
                         "&sslmode=verify-full&sslfactory=io.kumki.common.tls.LibpqTls"
@@ -155,8 +157,9 @@ class TlsIT {
                 .set(
                         "postgresql.pg_hba",
 """
-- hostssl all postgres,rewinder 127.0.0.1/32 cert
-- hostssl replication replicator 127.0.0.1/32 cert
+- hostssl all postgres 127.0.0.1/32 cert
+- hostssl all postgres,rewinder ::1/128 cert
+- hostssl replication replicator ::1/128 cert
 """)
                 .setAll(
                         "postgresql.parameters",

@@ -148,7 +148,7 @@ public final class MemberApi {
                 .ifPresent(token -> builder.header(ApiToken.HEADER, token.value()));
         HttpRequest request = builder.build();
         try {
-            return client.send(request, body);
+            return WatchedRequest.send(client, request, body);
         } catch (IOException e) {
             throw new ApiUnreachableException(
                     "%s at %s gave no answer: %s"

@@ -1,5 +1,6 @@
 package io.kumki.ctl.setup;
 
+import io.kumki.common.net.Keepalive;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -47,6 +48,7 @@ public final class DeployScript {
                 .with("red_hat_release", Family.RED_HAT_RELEASE)
                 .with("red_hat", Family.RED_HAT.facts())
                 .with("debian", Family.DEBIAN.facts())
+                .with("keepalive", Keepalive.STANDARD.sshOptions())
                 .with("page", Family.RED_HAT_PAGE)
                 .with("backups", cluster.options().backups().orElse(""))
                 .with(

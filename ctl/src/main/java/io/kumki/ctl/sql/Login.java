@@ -1,5 +1,6 @@
 package io.kumki.ctl.sql;
 
+import io.kumki.common.net.JdbcSockets;
 import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.LibpqTls;
@@ -51,8 +52,7 @@ public final class Login {
                 "ApplicationName", variable.apply("PGAPPNAME").orElse("Patroni ctl"));
         properties.setProperty("connectTimeout", CONNECT_SECONDS);
         properties.setProperty("loginTimeout", LOGIN_SECONDS);
-        properties.setProperty("tcpKeepAlive", "true");
-        properties.setProperty("sslfactory", LibpqTls.class.getName());
+        JdbcSockets.configure(properties);
         properties.setProperty(
                 "preferQueryMode", "extendedForPrepared"); // a user's text is sent as it is
         set("password", variable.apply("PGPASSWORD"));

@@ -12,10 +12,18 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class FamilyTest {
 
-    /** Records each command. The machines are fresh, and their repository has two versions. */
+    /**
+     * Records each command, and requires keepalives. The machines are fresh, and their repository
+     * has two versions.
+     */
     private static final String SSH =
             """
             #!/bin/sh
+            case $* in
+                -G*) echo serveraliveinterval 0; exit ;;
+                '-o ServerAliveInterval=5 -o ServerAliveCountMax=12 '*) ;;
+                *) exit 255 ;;
+            esac
             for command; do :; done
             echo "$command" >>commands
             case $command in

@@ -9,6 +9,7 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgPass;
+import io.kumki.common.net.Keepalive;
 import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Member;
@@ -81,6 +82,8 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
                 ConnInfo.to(target.hosts(), target.port(), database, role)
                         .without("dbname")
                         .with("connect_timeout", "30")
+                        // a load may wait for a lock with much data unread
+                        .withDefaults(Keepalive.STANDARD.libpqProbes())
                         .forMajor(major);
         if (target.kerberosService().isPresent()) {
             address = address.with("krbsrvname", target.kerberosService().get());

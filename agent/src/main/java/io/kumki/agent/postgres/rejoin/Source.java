@@ -474,7 +474,8 @@ public final class Source {
     private ConnInfo connInfo(Credentials role, int major) {
         ConnInfo info =
                 ConnInfo.to(upstream.host(), upstream.port(), upstream.database(), role)
-                        .with("connect_timeout", "3");
+                        .with("connect_timeout", "3")
+                        .forDownloads(config.parameters().get("wal_sender_timeout"));
         Optional<String> kerberos = config.sockets().krbsrvname();
         return (kerberos.isPresent() ? info.with("krbsrvname", kerberos.get()) : info)
                 .forMajor(major);

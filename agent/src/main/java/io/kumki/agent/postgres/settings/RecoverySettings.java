@@ -225,6 +225,11 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
         if (upstream.host().contains(",") && upstream.slot().isPresent()) {
             info = info.toPrimary(major);
         }
+        // No time-out covers a WAL receiver's login, and only for a member does a failover end it.
+        // PostgreSQL 12 would need a restart for the new value.
+        if (upstream.member().isEmpty() && major >= 13) {
+            info = info.forDownloads(config.parameters().get("wal_receiver_timeout"));
+        }
         return info.forMajor(major);
     }
 }

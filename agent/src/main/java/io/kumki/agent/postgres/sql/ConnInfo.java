@@ -1,12 +1,16 @@
 package io.kumki.agent.postgres.sql;
 
 import io.kumki.agent.config.PostgresConfig.Credentials;
+import io.kumki.common.net.Keepalive;
+import io.kumki.dcs.cluster.LenientValues;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A connection string of libpq: pairs {@code key=value} in order.
@@ -55,6 +59,28 @@ public record ConnInfo(Map<String, String> values) {
     /** A copy with {@code value}, unless the key is there already. */
     public ConnInfo withDefault(String key, String value) {
         return values.containsKey(key) ? this : with(key, value);
+    }
+
+    /** A copy with those of the options that it doesn't have. */
+    public ConnInfo withDefaults(Map<String, String> options) {
+        Map<String, String> changed = new LinkedHashMap<>(values);
+        options.forEach(changed::putIfAbsent);
+        return new ConnInfo(changed);
+    }
+
+    /**
+     * For a client that mainly receives: its connection ends when the server's machine dies.
+     *
+     * @param timeout the user's {@code wal_sender_timeout} or {@code wal_receiver_timeout}. If it
+     *     allows a longer silence, the connection does too
+     */
+    public ConnInfo forDownloads(@Nullable String timeout) {
+        Duration own =
+                Optional.ofNullable(timeout)
+                        .map(text -> text.matches("[0-9]+") ? text + "ms" : text)
+                        .flatMap(LenientValues::seconds)
+                        .orElse(Duration.ZERO);
+        return withDefaults(Keepalive.atLeast(own).libpqForDownloads());
     }
 
     /**

@@ -5,6 +5,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.PostgresConfig.Credentials;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.socket.UnixSocketFactory;
+import io.kumki.common.net.JdbcSockets;
 import io.kumki.common.sql.SessionSettings;
 import io.kumki.common.sql.Sql;
 import io.kumki.common.tls.LibpqTls;
@@ -250,7 +251,7 @@ public final class PgConnections {
             properties.setProperty("gssEncMode", "disable");
             properties.remove("sslNegotiation");
         } else {
-            properties.setProperty("sslfactory", LibpqTls.class.getName());
+            JdbcSockets.configure(properties);
         }
         target.kerberosService()
                 .ifPresent(name -> properties.setProperty("kerberosServerName", name));
@@ -259,7 +260,6 @@ public final class PgConnections {
         properties.setProperty("loginTimeout", seconds);
         properties.setProperty("sslResponseTimeout", Long.toString(login.toMillis()));
         properties.setProperty("socketTimeout", Long.toString(socketLimit(limit).toSeconds()));
-        properties.setProperty("tcpKeepAlive", "true");
         properties.setProperty("ApplicationName", target.applicationName());
         return properties;
     }
