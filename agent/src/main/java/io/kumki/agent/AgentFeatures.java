@@ -122,7 +122,7 @@ final class AgentFeatures {
                 new Pooler(
                         new Pooler.Parts(
                                 core::node,
-                                postgres,
+                                core.configuration::runningPostgres,
                                 new PoolMode(
                                         core.configuration::ownDynamicConfig,
                                         core.store::putConfig),
@@ -159,7 +159,7 @@ final class AgentFeatures {
         certificates =
                 new CertificateWatch(
                         core::node,
-                        postgres,
+                        core.configuration::runningPostgres,
                         () -> clock.execute(renewCertificates),
                         () -> core.server.renewCertificates());
     }

@@ -7,6 +7,7 @@ info:
     Every member serves it, on port 8008 by default. Paths, parameters, status codes and texts are those of Patroni 4.1, whose version
     is given above. Extensions are marked "Kumki only". Objects may get more fields, so ignore unknown ones. A path that isn't
     here answers GET, HEAD and OPTIONS as a health check that fails, with 503.
+    A request may name its recipient in the headers Kumki-Member and Kumki-Cluster, URL-encoded. Any other member answers 421 (Kumki only).
 servers:
   - url: http://localhost:8008
 tags:
@@ -1839,7 +1840,7 @@ components:
         text/html:
           schema: {type: string}
     Refused:
-      description: "414, 431, 400 for a request that cannot be read; 501 for a method that is not served; 500 for an error in the agent"
+      description: "414, 431, 400 for a request that cannot be read; 421 for one that names another member or cluster; 501 for a method that is not served; 500 for an error in the agent"
       content:
         text/html:
           schema: {type: string}

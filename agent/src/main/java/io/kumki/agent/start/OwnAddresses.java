@@ -59,10 +59,11 @@ public final class OwnAddresses {
     Future<Optional<Obstacle>> atStart(ClusterView view) {
         MemberName me = configuration.self(false).name();
         Path dataDir = configuration.postgres().files().dataDir();
-        return vertx.executeBlocking(() -> {
-                    configuration.lookAtServer(dataDir);
-                    return Files.exists(dataDir.resolve("PG_VERSION"));
-                })
+        return vertx.executeBlocking(
+                        () -> {
+                            configuration.lookAtServer(dataDir);
+                            return Files.exists(dataDir.resolve("PG_VERSION"));
+                        })
                 .compose(hasData -> {
                     view.member(me).ifPresent(configuration::continueFrom);
                     return Boolean.TRUE.equals(hasData)

@@ -90,7 +90,9 @@ class ConfigurationIT {
         String good = Files.readString(base);
         Files.writeString(base, good + "work_mem = 6MB\ntemp_file_limit = 1GB\n");
         await(pg.server.reload());
-        String wrong = good + "work_mem = '7MB\ntemp_file_limit = 2GB\nwork_mme = 8MB\nshop.key = k\ninclude 'missing'\n";
+        String wrong =
+                good
+                        + "work_mem = '7MB\ntemp_file_limit = 2GB\nwork_mme = 8MB\nshop.key = k\ninclude 'missing'\n";
         Files.writeString(base, wrong);
         Files.writeString(auto, "jti = off\n", StandardOpenOption.APPEND);
 
@@ -104,7 +106,12 @@ class ConfigurationIT {
         assertThat(pg.query("SHOW shop.key")).isEqualTo("k");
         assertThat(pg.server.parameterProblems())
                 .satisfiesExactly(
-                        one -> assertThat(one).contains("line " + (good.lines().count() + 1) + " of postgresql.base.conf"),
+                        one ->
+                                assertThat(one)
+                                        .contains(
+                                                "line "
+                                                        + (good.lines().count() + 1)
+                                                        + " of postgresql.base.conf"),
                         one -> assertThat(one).contains("line 3 of postgresql.auto.conf"));
         assertThat(base).hasContent(wrong);
 

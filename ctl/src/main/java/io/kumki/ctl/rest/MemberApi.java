@@ -7,12 +7,14 @@ import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.UrlPlace;
 import io.kumki.dcs.json.JsonText;
+import io.kumki.dcs.json.Recipient;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.net.UnknownHostException;
 import java.net.http.HttpClient;
+import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
@@ -26,6 +28,7 @@ import java.time.format.DateTimeParseException;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -51,11 +54,13 @@ public final class MemberApi {
 
     private final HttpClient client;
     private final Optional<String> authorization;
+    private final Supplier<Optional<String>> cluster;
 
     /**
      * @throws io.kumki.ctl.console.CtlException if a certificate or key can't be used
      */
-    public MemberApi(RestAccess access) {
+    public MemberApi(RestAccess access, Supplier<Optional<String>> cluster) {
+        this.cluster = cluster;
         HttpClient.Builder builder =
                 HttpClient.newBuilder()
                         .version(HttpClient.Version.HTTP_1_1)
@@ -82,6 +87,9 @@ public final class MemberApi {
             Duration limit)
             throws ApiUnreachableException {
         URI uri = address(member, endpoint);
+        if (!method.equals("GET")) {
+            askForName(member);
+        }
         HttpRequest.Builder request =
                 HttpRequest.newBuilder(uri)
                         .timeout(limit)
@@ -92,12 +100,39 @@ public final class MemberApi {
                                         : BodyPublishers.ofString(JsonText.writeSpaced(body)));
         HttpResponse<String> response =
                 exchange(member, request, BodyHandlers.ofString(StandardCharsets.UTF_8));
+        requireAnswerOf(member, response);
         return new ApiAnswer(
                 response.statusCode(),
                 response.body(),
                 response.headers().firstValue("Kumki-Reason"),
                 response.headers().firstValue("Date").flatMap(MemberApi::date),
                 response.sslSession().flatMap(MemberApi::certificateEnd));
+    }
+
+    /** Patroni and older agents carry out a change that names another member. */
+    private void askForName(Member member) throws ApiUnreachableException {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(address(member, "health")).timeout(PROBE);
+        HttpResponse<String> status;
+        try {
+            status = exchange(member, request, BodyHandlers.ofString(StandardCharsets.UTF_8));
+        } catch (ApiUnreachableException e) {
+            if (e.getCause() instanceof HttpConnectTimeoutException) {
+                throw e;
+            }
+            return; // a member whose server hangs must still get its restart
+        }
+        requireAnswerOf(member, status);
+    }
+
+    private void requireAnswerOf(Member member, HttpResponse<String> answer)
+            throws ApiUnreachableException {
+        Optional<String> wrong =
+                Recipient.of(cluster.get(), member.name())
+                        .wrongAnswer(answer.statusCode(), answer.body());
+        if (wrong.isPresent()) {
+            throw new ApiUnreachableException(answer.uri().getAuthority() + ": " + wrong.get());
+        }
     }
 
     /** Subscribes to the member's events after the one with this id; from now on if it is empty. */
@@ -142,6 +177,7 @@ public final class MemberApi {
     private <T> HttpResponse<T> exchange(
             Member member, HttpRequest.Builder builder, HttpResponse.BodyHandler<T> body)
             throws ApiUnreachableException {
+        Recipient.of(cluster.get(), member.name()).headers().forEach(builder::header);
         authorization.ifPresent(value -> builder.header("Authorization", value));
         member.addresses()
                 .apiToken()

@@ -195,8 +195,8 @@ class ApiTlsIT {
 
     @Test
     void unusable_files_are_named() {
-        assertThatThrownBy(() ->
-                        new MemberApi(access("nosuch.pem", "", "", false), Optional::empty))
+        assertThatThrownBy(
+                        () -> new MemberApi(access("nosuch.pem", "", "", false), Optional::empty))
                 .isInstanceOf(CtlException.class)
                 .hasMessageContaining("nosuch.pem");
         assertThatThrownBy(() ->

@@ -2,6 +2,7 @@ package io.kumki.ha.sync;
 
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
+import io.kumki.dcs.cluster.HostSpelling;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;

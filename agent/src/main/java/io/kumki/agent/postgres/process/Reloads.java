@@ -1,11 +1,11 @@
 package io.kumki.agent.postgres.process;
 
-import io.kumki.agent.postgres.settings.RefusedLines.Rest;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.ServerProcess.Signal;
 import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.RefusedLines;
 import io.kumki.agent.postgres.settings.RefusedLines.Line;
+import io.kumki.agent.postgres.settings.RefusedLines.Rest;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;

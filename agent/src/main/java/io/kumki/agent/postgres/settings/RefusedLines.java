@@ -1,6 +1,5 @@
 package io.kumki.agent.postgres.settings;
 
-import java.util.Map;
 import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.KumkiFile;
 import io.kumki.agent.postgres.files.SpareRoom;
@@ -14,6 +13,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
