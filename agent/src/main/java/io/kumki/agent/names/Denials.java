@@ -80,7 +80,7 @@ final class Denials {
                                         .reduce((_, last) -> last)
                                         .map(line -> line.replaceAll("^\\w+|[#;].*", "")))
                         .orElse(machine.replaceFirst("^[^.]*\\.?", ""));
-        return Stream.of(list.split("\\s+"))
+        return Stream.of(list.split("\\s+", -1))
                 .map(domain -> domain.replaceFirst("\\.$", ""))
                 .filter(domain -> !domain.isEmpty())
                 .toList();
