@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -175,11 +176,8 @@ public final class HttpPeers implements Peers {
                     new IllegalArgumentException("api_url \"" + url + "\" isn't a URL", nonsense));
         }
         identify(request, to);
-        Future<Buffer> body =
-                opened(request)
-                        .compose(open -> open.send())
-                        .compose(response -> bodyFrom(to, response));
-        return within(limit, body);
+        return exchange(
+                request, limit, open -> open.send().compose(response -> bodyFrom(to, response)));
     }
 
     @Override
@@ -252,10 +250,8 @@ public final class HttpPeers implements Peers {
                                         .toString())
                         .setTimeout(limit.toMillis());
         identify(request, to);
-        return within(
-                limit,
-                opened(request)
-                        .compose(open -> open.send().compose(response -> partFrom(to, response))));
+        return exchange(
+                request, limit, open -> open.send().compose(response -> partFrom(to, response)));
     }
 
     private static Future<Buffer> partFrom(Destination to, HttpClientResponse response) {
@@ -302,25 +298,31 @@ public final class HttpPeers implements Peers {
         }
         identify(request, to);
         request.putHeader("Content-Type", "application/json");
-        return within(
+        return exchange(
+                request,
                 limit,
-                opened(request)
-                        .compose(open -> open.send(Buffer.buffer(json)))
-                        .compose(response ->
-                                bodyFrom(to, response)
-                                        .map(body ->
-                                                new Reply(
-                                                        response.statusCode(),
-                                                        response.headers(),
-                                                        body.toString()))));
+                open ->
+                        open.send(Buffer.buffer(json))
+                                .compose(response -> replyFrom(to, response)));
     }
 
-    private <T> Future<T> within(Duration limit, Future<T> answer) {
+    private static Future<Reply> replyFrom(Destination to, HttpClientResponse response) {
+        return bodyFrom(to, response)
+                .map(body -> new Reply(response.statusCode(), response.headers(), body.toString()));
+    }
+
+    /**
+     * Closes the connection at the limit, because a machine may die in the middle of its answer.
+     */
+    private <T> Future<T> exchange(
+            RequestOptions request, Duration limit, Function<HttpClientRequest, Future<T>> talk) {
+        Future<HttpClientRequest> opened = HostNames.open(vertx, client, request);
         return Within.limit(
-                answer,
-                limit,
-                clock,
-                () -> new IllegalStateException("no answer in " + limit.toMillis() + " ms"));
+                        opened.compose(talk),
+                        limit,
+                        clock,
+                        () -> new IllegalStateException("no answer in " + limit.toMillis() + " ms"))
+                .onFailure(_ -> opened.onSuccess(open -> open.connection().close()));
     }
 
     private Destination at(Member member, Optional<ApiToken> token) {
@@ -348,10 +350,6 @@ public final class HttpPeers implements Peers {
         to.token().ifPresent(shown -> request.putHeader(ApiToken.HEADER, shown.value()));
         request.putHeader("User-Agent", Versions.USER_AGENT);
         authorization.get().ifPresent(value -> request.putHeader("Authorization", value));
-    }
-
-    private Future<HttpClientRequest> opened(RequestOptions request) {
-        return HostNames.open(vertx, client, request);
     }
 
     private static String message(Throwable failure) {
