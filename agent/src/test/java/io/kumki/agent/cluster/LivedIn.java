@@ -46,6 +46,13 @@ final class LivedIn {
 
     static final String SLOT_WARNING = "loses the logical slot lived_feed";
 
+    /** Variables of its agents that were meant for other programs. */
+    static final Map<String, String> VARIABLES =
+            Map.ofEntries(
+                    Map.entry("PGBACKREST_SET", "20200101-000000F"),
+                    Map.entry("PGBACKREST_TYPE", "standby"),
+                    Map.entry("PGBACKREST_DRY_RUN", "y"));
+
     private SortedMap<String, String> last;
 
     /** Loads it. Standbys get the server's setting only if they are copied afterwards. */
@@ -78,6 +85,14 @@ final class LivedIn {
         Set<UserSettings> space = Set.of(UserSettings.TABLESPACE);
         UserSettings.prepare(space, node);
         return withCron(withParameters(UserSettings.applied(space, yaml, node.dir)));
+    }
+
+    /** The smallest WAL segments that PostgreSQL's default {@code min_wal_size} can't hold. */
+    static String withLargeSegments(String yaml) {
+        return new YamlFile(yaml)
+                .addLast("bootstrap.initdb", "wal-segsize: '64'")
+                .set(TestCluster.DCS_PARAMETERS + ".wal_init_zero", "'off'")
+                .text();
     }
 
     /** Only Debian's own version of PostgreSQL has pg_cron here. */

@@ -45,7 +45,8 @@ final class RestoreCluster implements AutoCloseable {
     }
 
     LivedIn startLivedIn() throws Exception {
-        edit = yaml -> LivedIn.withCron(LivedIn.withParameters(yaml));
+        cluster.nodes.forEach(node -> node.environment(LivedIn.VARIABLES));
+        edit = yaml -> LivedIn.withLargeSegments(LivedIn.withCron(LivedIn.withParameters(yaml)));
         start(leader);
         LivedIn lived = new LivedIn(cluster.awaitLeader(LIMIT));
         startTheRest();

@@ -73,6 +73,7 @@ final class TestRepository {
                 lock-path=%2$s/lock
                 spool-path=%2$s/spool
                 compress-type=lz4
+                archive-push-queue-max=1TB
                 """
                         .formatted(node.dir.getParent(), node.dir));
     }

@@ -218,17 +218,20 @@ public final class ServerFixture implements AutoCloseable {
         return new Credentials(Optional.of(user), Optional.of(password), new TreeMap<>());
     }
 
-    public BootstrapConfig bootstrapConfig() {
+    public BootstrapConfig bootstrapConfig(String... initdbOptions) {
         return new BootstrapConfig(
                 true,
                 Map.of(),
                 "initdb", // until 13 a password is kept as md5 unless initdb is told of scram
-                List.of(
-                        "--encoding=UTF8",
-                        "--no-locale",
-                        "--data-checksums",
-                        "--no-sync",
-                        "--auth=scram-sha-256"),
+                Stream.concat(
+                                Stream.of(
+                                        "--encoding=UTF8",
+                                        "--no-locale",
+                                        "--data-checksums",
+                                        "--no-sync",
+                                        "--auth=scram-sha-256"),
+                                Stream.of(initdbOptions))
+                        .toList(),
                 List.of(),
                 Map.of(),
                 Optional.empty(),
@@ -238,8 +241,8 @@ public final class ServerFixture implements AutoCloseable {
     }
 
     /** A primary with its roles. */
-    public ServerFixture bootstrapped() {
-        expectDone(server.bootstrap(bootstrapConfig(), new Cancellation()));
+    public ServerFixture bootstrapped(String... initdbOptions) {
+        expectDone(server.bootstrap(bootstrapConfig(initdbOptions), new Cancellation()));
         expectDone(server.afterBootstrap(bootstrapConfig(), new Cancellation()));
         return this;
     }

@@ -49,7 +49,6 @@ public record ArchiveFeed(ServerHome home, String lastSegment) {
         return new ArchiveFeed(home, "F".repeat(24));
     }
 
-    /** The queue of asynchronous archiving belongs to the live server. */
     public String restoreCommand(BackupSettings settings, Path data) throws IOException {
         Path script = Files.writeString(home.path().resolve("fetch.sh"), FETCH);
         return Stream.of(
@@ -61,7 +60,7 @@ public record ArchiveFeed(ServerHome home, String lastSegment) {
                         .map(word -> ShellQuotes.added(word).replace("%", "%%"))
                         .collect(Collectors.joining(" "))
                 + " %f "
-                + settings.walCommand(data, "--no-archive-async archive-get %f \"%p\"");
+                + settings.walCommand(data, "archive-get %f \"%p\"");
     }
 
     /** Why the replay ended early, if it did. */

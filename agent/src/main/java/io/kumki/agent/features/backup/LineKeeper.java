@@ -2,6 +2,7 @@ package io.kumki.agent.features.backup;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.kumki.agent.postgres.files.DataRemoval;
+import io.kumki.agent.postgres.programs.PgBackRestOptions;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.dcs.cluster.LineRecord;
 import io.kumki.dcs.cluster.LineRecord.Survivor;
@@ -113,7 +114,7 @@ public final class LineKeeper {
                     List.of(
                             "archive-push",
                             "--pg1-path=" + tool.postgres().files().dataDir().toAbsolutePath(),
-                            "--no-archive-async",
+                            PgBackRestOptions.NO_QUEUE_LIMIT,
                             file.toString()),
                     Stream::count);
         } finally {

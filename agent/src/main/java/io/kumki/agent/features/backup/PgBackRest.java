@@ -7,7 +7,9 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.WalSegment;
+import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.PgBackRestOptions;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
@@ -150,13 +152,11 @@ public record PgBackRest(
      * Copies a backup into {@code data}, and its tablespaces beside it. The options keep
      * pgBackRest's own configuration from writing elsewhere, or leaving data out.
      */
-    public void restore(String label, int repository, Path data, Map<String, String> environment)
-            throws IOException {
+    public void restore(String label, int repository, Path data) throws IOException {
         restore(
                 label,
                 repository,
                 data,
-                environment,
                 List.of("--reset-tablespace-map", "--tablespace-map-all=" + data + "-tablespaces"));
     }
 
@@ -164,12 +164,7 @@ public record PgBackRest(
      * Restores with other options for tablespaces. Without any, they return to their locations,
      * which must be empty.
      */
-    public void restore(
-            String label,
-            int repository,
-            Path data,
-            Map<String, String> environment,
-            List<String> tablespaces)
+    public void restore(String label, int repository, Path data, List<String> tablespaces)
             throws IOException {
         ProgramCall call =
                 call(tablespaces)
@@ -184,14 +179,17 @@ public record PgBackRest(
                                         "--reset-link-map",
                                         "--reset-db-include",
                                         "--reset-db-exclude",
+                                        "--reset-recovery-option",
                                         "restore"));
-        for (Map.Entry<String, String> variable : environment.entrySet()) {
-            call = call.with(variable.getKey(), variable.getValue());
+        // a restore empties the spool directory and takes a lock, and a live server may use both
+        try (ServerHome own = ServerHome.create("kumki-pgbackrest")) {
+            run(
+                    "restore",
+                    call.with("PGBACKREST_SPOOL_PATH", own.path().toString())
+                            .with("PGBACKREST_LOCK_PATH", own.path().toString())
+                            .with(MarkedProcesses.OF_COPY.variable(), data.toString())
+                            .within(BACKUP_LIMIT));
         }
-        run(
-                "restore",
-                call.with(MarkedProcesses.OF_COPY.variable(), data.toString())
-                        .within(BACKUP_LIMIT));
     }
 
     /** The progress of the backup that runs on this host. Older versions report it only as text. */
@@ -225,7 +223,7 @@ public record PgBackRest(
                                             "exec \"$@\" >\"$0\"",
                                             output.toString()))
                             .plus(settings.program())
-                            .plus(List.of("--log-level-console=off", "--log-level-stderr=error"))
+                            .plus(List.of("--log-level-stderr=error"))
                             .plus(arguments)
                             .idleAtMost(QUERY_LIMIT));
             // unlike Files.lines, this accepts bytes that aren't UTF-8
@@ -348,7 +346,7 @@ public record PgBackRest(
     }
 
     private String run(String command, ProgramCall call) throws IOException {
-        ProgramRun run = Programs.run(call.cancelledBy(cancellation));
+        ProgramRun run = Programs.run(PgBackRestOptions.fixed(call).cancelledBy(cancellation));
         Warnings.logFrom(run.output());
         if (!run.succeeded()) {
             String message = "pgbackrest " + command + " failed: " + run.summary();

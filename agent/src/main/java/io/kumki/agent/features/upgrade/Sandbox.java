@@ -3,7 +3,6 @@ package io.kumki.agent.features.upgrade;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.DataDirectories;
-import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.isolated.ServerHome;
@@ -11,11 +10,9 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.settings.ConfigFiles;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.common.sql.SessionSettings;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -23,7 +20,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /**
@@ -118,26 +114,12 @@ public final class Sandbox implements AutoCloseable {
                 .strip();
     }
 
-    private IsolatedServer server(Path data) throws IOException {
-        int major = DataDirectories.major(data);
-        SortedMap<String, String> parameters = of(major).parameters();
-        parameters.keySet().removeAll(List.of("listen_addresses", "port", "cluster_name"));
-
-        // the volume of another image still has its original file
-        Path original = of(major).confFile();
-        boolean foreign = Files.exists(original) && !GeneratedConf.isGenerated(original);
-        String text =
-                new ConfigFiles(of(major))
-                                .include()
-                                .map(name -> include(config.files().configDir().resolve(name)))
-                                .orElse(foreign ? include(original) : "")
-                        + GeneratedConf.lines(parameters)
-                        + include(shelf.live().resolve("postgresql.auto.conf"));
+    private IsolatedServer server(Path data) {
         return new IsolatedServer(
-                of(major),
+                of(DataDirectories.major(data)),
                 data,
                 home,
-                text,
+                config.files().dataDir(),
                 Map.of(MarkedProcesses.OF_UPGRADE.variable(), shelf.shelf().toString()));
     }
 
@@ -148,10 +130,6 @@ public final class Sandbox implements AutoCloseable {
 
     private List<String> settings(Path data) {
         return data.equals(shelf.live()) ? List.of() : List.of("archive_mode=off", "fsync=off");
-    }
-
-    private static String include(Path file) {
-        return "include_if_exists " + GeneratedConf.quoted(file.toAbsolutePath().toString()) + "\n";
     }
 
     /** A program of that version. As a client, it connects to the server that this sandbox runs. */

@@ -9,15 +9,18 @@ import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.programs.PgBackRestOptions;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.settings.DataNeeds;
 import io.kumki.agent.postgres.settings.ServerParameters;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.files.ForeignText;
+import io.kumki.dcs.cluster.LenientValues;
 import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -40,17 +43,18 @@ import java.util.stream.Stream;
  * A server that has no effect outside its directory. No client can reach it, and it archives
  * nothing. It runs no subscription, background worker or event trigger. Calls block.
  *
- * <p>Settings are given as {@code name=value}, or as a switch such as {@code -b}. They override the
- * isolation and {@code ALTER SYSTEM}.
+ * <p>Otherwise it has the {@link MemberConfiguration}, so it starts where the real server would.
+ * Further settings are given as {@code name=value}, or as a switch such as {@code -b}. They
+ * override the isolation and that configuration.
  *
- * @param configuration the text of its {@code postgresql.conf}
+ * @param configuredIn the data directory whose configuration files the real server will get
  * @param environment further variables of its processes
  */
 public record IsolatedServer(
         ServerSetup installation,
         Path data,
         ServerHome home,
-        String configuration,
+        Path configuredIn,
         Map<String, String> environment) {
     private static final Duration LIMIT = Duration.ofDays(3);
     private static final Duration STOP_LIMIT = Duration.ofHours(1);
@@ -60,7 +64,9 @@ public record IsolatedServer(
     private static final Pattern LAST_COMMIT =
             Pattern.compile("last completed transaction was at log time (.*)");
     private static final Pattern TELLING =
-            Pattern.compile("FATAL|PANIC|ERROR|terminated by|" + LAST_COMMIT.pattern());
+            Pattern.compile(
+                    "FATAL|PANIC|ERROR|terminated by|unrecognized configuration|could not open configuration|invalid value for|syntax error in|"
+                            + LAST_COMMIT.pattern());
 
     /** With an empty {@code archive_command}, WAL waits until the data is in use. */
     private static final List<String> ISOLATION =
@@ -83,8 +89,15 @@ public record IsolatedServer(
                     "log_line_prefix=",
                     "lc_messages=C");
 
+    /** The member's files may still have the target of an earlier recovery. */
     private static final List<String> RECOVERY =
             List.of(
+                    "recovery_target=",
+                    "recovery_target_lsn=",
+                    "recovery_target_name=",
+                    "recovery_target_time=",
+                    "recovery_target_xid=",
+                    "recovery_target_inclusive=on",
                     "hot_standby=off",
                     "archive_mode=on",
                     "archive_cleanup_command=",
@@ -100,12 +113,6 @@ public record IsolatedServer(
     @FunctionalInterface
     public interface Work {
         void run() throws IOException, SQLException;
-    }
-
-    /** With the member's parameters. */
-    public static IsolatedServer of(ServerSetup installation, Path data, ServerHome home) {
-        return new IsolatedServer(
-                installation, data, home, GeneratedConf.lines(installation.parameters()), Map.of());
     }
 
     /** Starts a primary, and stops it cleanly, also if the work fails. */
@@ -138,14 +145,7 @@ public record IsolatedServer(
         AtomicFiles.replace(data.resolve("recovery.signal"), "", AtomicFiles.Access.in(data));
         Files.deleteIfExists(data.resolve("standby.signal"));
         try {
-            ProgramRun start =
-                    start(
-                            Stream.concat(RECOVERY.stream(), settings.stream()).toList(),
-                            cancellation);
-            if (Files.notExists(home.log())) {
-                throw new IOException("the replay of WAL didn't begin: " + start.summary());
-            }
-            awaitPromotion(cancellation);
+            replay(settings, cancellation);
             work.run();
             stop(installation, data, "fast");
         } finally {
@@ -161,6 +161,37 @@ public record IsolatedServer(
                     .map(line -> line.group(1))
                     .findFirst();
         }
+    }
+
+    /**
+     * The WAL may hold more prepared transactions than the member's limit allows. The control file
+     * has their limit as far as the replay has come, so a replay that fails may continue with that.
+     */
+    private void replay(List<String> settings, Cancellation cancellation)
+            throws IOException, InterruptedException {
+        long configured =
+                LenientValues.integer(installation.parameters().get("max_prepared_transactions"))
+                        .orElse(0);
+        while (true) {
+            long limit = Math.max(configured, preparedLimit());
+            List<String> all = new ArrayList<>(RECOVERY);
+            all.add("max_prepared_transactions=" + limit);
+            all.addAll(settings);
+            ProgramRun start = start(all, cancellation);
+            if (Files.notExists(home.log())) {
+                throw new IOException("the replay of WAL didn't begin: " + start.summary());
+            }
+            if (isPromoted(cancellation)) {
+                return;
+            }
+            if (preparedLimit() <= limit) {
+                throw new IOException("the replay of WAL failed: " + errors());
+            }
+        }
+    }
+
+    private long preparedLimit() throws IOException {
+        return ControlFile.read(installation.programs(), data).number("max_prepared_xacts setting");
     }
 
     /** The server's options for a shell, without its port and socket. */
@@ -182,18 +213,17 @@ public record IsolatedServer(
                             "max_slot_wal_keep_size=-1"));
         }
         all.addAll(settings);
-        return Stream.concat(
-                        ServerParameters.commandLine(parameters).stream(),
-                        all.stream().map(word -> word.startsWith("-") ? word : "--" + word))
-                .map(ShellQuotes::added)
-                .collect(Collectors.joining(" "));
+        List<String> arguments = new ArrayList<>(ServerParameters.commandLine(parameters));
+        all.forEach(word -> arguments.add(word.startsWith("-") ? word : "--" + word));
+        arguments.addAll(DataNeeds.raised(installation.programs(), data, arguments));
+        return arguments.stream().map(ShellQuotes::added).collect(Collectors.joining(" "));
     }
 
     /** Writes the configuration, which has none of the isolation. */
     public Path configFile() throws IOException {
         return home.write(
                 DataDirectories.major(data) + ".conf",
-                configuration
+                new MemberConfiguration(installation, configuredIn).text()
                         + GeneratedConf.lines(
                                 new TreeMap<>(Map.of("data_directory", data.toString()))));
     }
@@ -248,22 +278,22 @@ public record IsolatedServer(
         for (Map.Entry<String, String> variable : environment.entrySet()) {
             call = call.with(variable.getKey(), variable.getValue());
         }
-        return Programs.run(call.within(LIMIT).cancelledBy(cancellation));
+        return Programs.run(PgBackRestOptions.fixed(call).within(LIMIT).cancelledBy(cancellation));
     }
 
-    /** Without {@code hot_standby}, the server is ready only after its promotion. */
-    private void awaitPromotion(Cancellation cancellation)
-            throws IOException, InterruptedException {
+    /** Waits until the server has ended or is ready, which it only is after its promotion. */
+    private boolean isPromoted(Cancellation cancellation) throws IOException, InterruptedException {
         Deadline deadline = Deadline.in(LIMIT);
         while (PostmasterPid.read(data).filter(PostmasterPid::ready).isEmpty()) {
             if (cancellation.cancelled() || deadline.passed()) {
                 throw new IOException("the replay of WAL was cancelled");
             }
             if (!PostmasterPid.runsIn(data)) {
-                throw new IOException("the replay of WAL failed: " + errors());
+                return false;
             }
             deadline.pause(STEP);
         }
+        return true;
     }
 
     private static void stop(ServerSetup installation, Path data, String mode) throws IOException {

@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.isolated;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.files.ForeignText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +40,7 @@ public record ServerHome(Path path) implements AutoCloseable {
     }
 
     Path write(String name, String text) throws IOException {
-        return Files.writeString(path.resolve(name), text);
+        return Files.write(path.resolve(name), ForeignText.encode(text));
     }
 
     public Path log() {

@@ -9,6 +9,7 @@ import io.kumki.agent.postgres.files.ServerLogFile;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.settings.DataNeeds;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -119,6 +120,8 @@ public final class ServerProcess {
         }
         command.add(installation.programs().path("postgres"));
         command.addAll(arguments);
+        command.addAll(
+                DataNeeds.raised(installation.programs(), installation.dataDir(), arguments));
         ProgramCall call = ProgramCall.of(command);
         String arenas = System.getenv("PG_MALLOC_ARENA_MAX");
         if (arenas != null) {

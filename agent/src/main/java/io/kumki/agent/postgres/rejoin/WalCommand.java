@@ -1,6 +1,7 @@
 package io.kumki.agent.postgres.rejoin;
 
 import io.kumki.agent.postgres.files.ClusterLinks;
+import io.kumki.agent.postgres.programs.PgBackRestOptions;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,15 +27,21 @@ public final class WalCommand {
 
     /** The same for a file in another place. */
     public static ProgramCall archiving(String command, Path file, Path dataDir) {
-        String filled = fill(command, ClusterLinks.name(file), dataDir.relativize(file).toString());
-        return ProgramCall.of(List.of("/bin/sh", "-c", filled)).in(dataDir);
+        return call(command, ClusterLinks.name(file), dataDir.relativize(file).toString(), dataDir);
+    }
+
+    /** Either command, with the arguments of {@link #fill}. */
+    public static ProgramCall call(String command, String file, String path, Path dataDir) {
+        String filled = fill(PgBackRestOptions.withoutQueue(command), file, path);
+        return PgBackRestOptions.fixed(ProgramCall.of(List.of("/bin/sh", "-c", filled)))
+                .in(dataDir);
     }
 
     /**
      * @param file for {@code %f}
      * @param path for {@code %p}, relative to the data directory
      */
-    public static String fill(String command, String file, String path) {
+    static String fill(String command, String file, String path) {
         StringBuilder filled = new StringBuilder();
         for (int i = 0; i < command.length(); i++) {
             char c = command.charAt(i);

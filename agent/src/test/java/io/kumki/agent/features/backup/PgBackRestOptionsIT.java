@@ -10,6 +10,7 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.rejoin.WalCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -95,6 +96,34 @@ class PgBackRestOptionsIT {
 
         assertThat(toSecond.succeeded()).as(toSecond.summary()).isTrue();
         assertThat(tool.list()).isEmpty();
+    }
+
+    @Test
+    void theAgentsPushIsNeitherQueuedNorDropped() throws IOException {
+        PgBackRest tool =
+                configured("archive-async=y archive-push-queue-max=1 log-level-stderr=off");
+        Path file = Files.writeString(pg.dataDir().resolve("pg_wal/00000009.history"), "history");
+        Files.writeString(file.resolveSibling("archive_status/00000009.history.ready"), "");
+        Files.writeString(file.resolveSibling("archive_status/00000008.history.ready"), "");
+        BackupSettings settings = tool.settings();
+
+        ProgramRun push =
+                Programs.run(
+                        WalCommand.archiving(
+                                settings.walCommand(pg.dataDir(), "archive-push %p"),
+                                file,
+                                pg.dataDir()));
+        ProgramRun get =
+                Programs.run(
+                        WalCommand.call(
+                                settings.walCommand(pg.dataDir(), "archive-get %f %p"),
+                                "00000009.history",
+                                "pg_wal/fetched",
+                                pg.dataDir()));
+
+        assertThat(file.resolveSibling("fetched"))
+                .as(push.output() + get.output())
+                .hasContent("history");
     }
 
     @Test

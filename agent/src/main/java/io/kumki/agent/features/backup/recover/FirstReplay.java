@@ -13,7 +13,6 @@ import io.kumki.agent.features.citus.RestorePoints;
 import io.kumki.agent.features.citus.RestoredMetadata;
 import io.kumki.agent.linux.MarkedProcesses;
 import io.kumki.agent.postgres.files.ControlFile;
-import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -22,7 +21,6 @@ import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.files.ForeignText;
-import io.kumki.dcs.cluster.LenientValues;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.sql.SQLException;
@@ -84,7 +82,7 @@ record FirstReplay(
                         installation,
                         data,
                         home,
-                        GeneratedConf.lines(installation.parameters()),
+                        data,
                         Map.of(MarkedProcesses.OF_COPY.variable(), data.toString()));
         ArchiveFeed feed =
                 from.target().isPresent()
@@ -136,13 +134,6 @@ record FirstReplay(
         Map<String, String> parameters = server.installation().parameters();
         // without archiving, no file may be left waiting for it
         settings.add("archive_mode=" + (parameters.containsKey("archive_mode") ? "on" : "off"));
-        // the WAL may have more prepared transactions than a clone's own limit allows
-        long needed =
-                ControlFile.read(server.installation().programs(), server.data())
-                        .number("max_prepared_xacts setting");
-        if (needed > LenientValues.integer(parameters.get("max_prepared_transactions")).orElse(0)) {
-            settings.add("max_prepared_transactions=" + needed);
-        }
         return settings;
     }
 

@@ -82,7 +82,7 @@ public record MemberRepository(
         RestoredFiles files = new RestoredFiles(data);
         Optional<Path> wal = RestoredFiles.emptyWalDirectory(member.bootstrap());
         try (ServerHome home = ServerHome.create("kumki-recover")) {
-            copy(plan.backup(), tool, data, home);
+            copy(plan.backup(), tool, data);
             files.forgetSource(postgres.get().files().configBaseName());
             if (wal.isPresent()) {
                 files.linkWal(wal.get());
@@ -122,9 +122,7 @@ public record MemberRepository(
         }
     }
 
-    /** A restore empties the spool directory and takes a lock, and the source may use both. */
-    private static void copy(BaseBackup backup, PgBackRest tool, Path data, ServerHome home)
-            throws IOException {
+    private static void copy(BaseBackup backup, PgBackRest tool, Path data) throws IOException {
         LOG.atInfo()
                 .addKeyValue("stanza", tool.settings().stanza())
                 .addKeyValue("label", backup.label())
@@ -134,16 +132,7 @@ public record MemberRepository(
             LOG.warn(
                     "every usable backup has pages with wrong checksums; check the data with pg_amcheck");
         }
-        tool.restore(
-                backup.label(),
-                backup.repository(),
-                data,
-                Map.of(
-                        "PGBACKREST_SPOOL_PATH",
-                        home.path().resolve("spool").toString(),
-                        "PGBACKREST_LOCK_PATH",
-                        home.path().resolve("lock").toString()),
-                List.of());
+        tool.restore(backup.label(), backup.repository(), data, List.of());
     }
 
     /** The agent can only tell where its own command writes. */

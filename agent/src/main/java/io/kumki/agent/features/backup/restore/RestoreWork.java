@@ -121,7 +121,7 @@ record RestoreWork(
         discard(shelf);
         DataShelf.create(data);
         new PgBackRest(settings(), postgres, cancellation)
-                .restore(backup.label(), backup.repository(), data, Map.of());
+                .restore(backup.label(), backup.repository(), data);
         DataShelf.mustHaveNoTablespace(data);
         DataShelf.withWal(shelf.live(), wal -> wal.provideFor(data));
         Files.deleteIfExists(data.resolve("postgresql.auto.conf"));
@@ -131,6 +131,7 @@ record RestoreWork(
         Optional<String> lastCommit =
                 promote(
                         data,
+                        postgres.files().dataDir(),
                         List.of(
                                 restoreCommand(data),
                                 "recovery_target_timeline=" + s.timeline(),
@@ -148,7 +149,8 @@ record RestoreWork(
     }
 
     /** Begins a new timeline, and returns the time of the last commit that was replayed. */
-    private Optional<String> promote(Path data, List<String> recovery, Visitor visitor)
+    private Optional<String> promote(
+            Path data, Path configuredIn, List<String> recovery, Visitor visitor)
             throws IOException, SQLException, InterruptedException {
         try (ServerHome home = ServerHome.create("kumki-restore")) {
             PgConnections.Target target =
@@ -157,7 +159,7 @@ record RestoreWork(
                             postgres.superuser().username(),
                             postgres.listen().database(),
                             "restore");
-            return IsolatedServer.of(new ServerSetup(postgres), data, home)
+            return new IsolatedServer(new ServerSetup(postgres), data, home, configuredIn, Map.of())
                     .recover(
                             recovery,
                             cancellation,
@@ -178,10 +180,8 @@ record RestoreWork(
         }
     }
 
-    /** The queue of asynchronous archiving belongs to the running server. */
     private String restoreCommand(Path data) throws IOException {
-        return "restore_command="
-                + settings().walCommand(data, "--no-archive-async archive-get %f \"%p\"");
+        return "restore_command=" + settings().walCommand(data, "archive-get %f \"%p\"");
     }
 
     private void verify(Path data, ControlFile control) throws IOException {
@@ -214,6 +214,7 @@ record RestoreWork(
                 CarriedFiles.copyConfiguration(shelf.live(), data);
             }
             promote(
+                    data,
                     data,
                     List.of(restoreCommand(data), "recovery_target_timeline=current"),
                     _ -> {});

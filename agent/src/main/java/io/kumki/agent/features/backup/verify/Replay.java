@@ -3,7 +3,6 @@ package io.kumki.agent.features.backup.verify;
 import io.kumki.agent.config.BackupSettings;
 import io.kumki.agent.features.backup.ArchiveFeed;
 import io.kumki.agent.linux.MarkedProcesses;
-import io.kumki.agent.postgres.files.GeneratedConf;
 import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.isolated.ServerHome;
 import io.kumki.agent.postgres.programs.Cancellation;
@@ -33,7 +32,7 @@ record Replay(Scratch scratch, ServerHome home, Subject subject) {
                         installation,
                         scratch.data(),
                         home,
-                        GeneratedConf.lines(installation.parameters()),
+                        installation.dataDir(),
                         Map.of(MarkedProcesses.OF_COPY.variable(), scratch.data().toString()));
         List<String> recovery =
                 List.of(
@@ -41,6 +40,9 @@ record Replay(Scratch scratch, ServerHome home, Subject subject) {
                         "recovery_target_timeline=" + subject.timeline(),
                         "archive_mode=off",
                         installation.major() >= 13 ? "wal_keep_size=0" : "wal_keep_segments=0",
+                        // the member's files may hide damage
+                        "ignore_checksum_failure=off",
+                        "zero_damaged_pages=off",
                         "log_error_verbosity=default");
         try {
             return server.recover(recovery, cancellation, work)

@@ -25,7 +25,6 @@ import java.time.InstantSource;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -212,16 +211,7 @@ final class VerifyRun {
         Subject subject = replay.subject();
         Deadline stopwatch = Deadline.in(Duration.ZERO);
         step = "copying backup " + subject.backup().label();
-        // a restore empties the spool directory, and its lock would block that of the live data
-        tool.restore(
-                subject.backup().label(),
-                subject.repository(),
-                scratch.data(),
-                Map.of(
-                        "PGBACKREST_SPOOL_PATH",
-                        scratch.path().resolve("spool").toString(),
-                        "PGBACKREST_LOCK_PATH",
-                        scratch.path().resolve("lock").toString()));
+        tool.restore(subject.backup().label(), subject.repository(), scratch.data());
         Confinement.impose(scratch);
         segmentBytes =
                 ControlFile.print(new PgPrograms(tool.postgres()::files), scratch.data())

@@ -143,12 +143,12 @@ public final class InheritedSegments implements AutoCloseable {
         try {
             boolean intact = copy(name, copy);
             if (intact) {
-                // Not cancelled, because a plain cp would leave half a file. pgBackRest's
-                // asynchronous mode would take only the files that are marked for the archiver.
+                // a user's script may run pgBackRest, which looks for this beside the file
+                Files.createDirectories(workFile("archive_status"));
+                // not cancelled, because a plain cp would leave half a file
                 ProgramRun run =
                         Programs.run(
                                 WalCommand.archiving(archive.archiveCommand(), copy, dataDir)
-                                        .with("PGBACKREST_ARCHIVE_ASYNC", "n")
                                         .within(ReadySegments.ONE));
                 if (!fetches(name, archive, ReadySegments.equalTo(copy))) {
                     throw new IOException(

@@ -3,7 +3,6 @@ package io.kumki.agent.postgres.rejoin.archive;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.WalCommand;
@@ -126,13 +125,11 @@ public final class ReadySegments {
             DirectoryStream.Filter<Path> test,
             Cancellation cancellation)
             throws IOException {
-        String command =
-                WalCommand.fill(restoreCommand, name, dataDir.relativize(fetched).toString());
+        String path = dataDir.relativize(fetched).toString();
         try {
             ProgramRun run =
                     Programs.run(
-                            ProgramCall.of(List.of("/bin/sh", "-c", command))
-                                    .in(dataDir)
+                            WalCommand.call(restoreCommand, name, path, dataDir)
                                     .within(ONE)
                                     .cancelledBy(cancellation));
 

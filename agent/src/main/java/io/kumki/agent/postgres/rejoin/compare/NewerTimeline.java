@@ -1,6 +1,5 @@
 package io.kumki.agent.postgres.rejoin.compare;
 
-import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
@@ -135,11 +134,8 @@ public final class NewerTimeline {
 
     private static ProgramRun fetch(
             Path dataDir, String restoreCommand, String name, Duration limit) {
-        String filled =
-                WalCommand.fill(
-                        restoreCommand, name, dataDir.relativize(probe(dataDir)).toString());
-        return Programs.run(
-                ProgramCall.of(List.of("/bin/sh", "-c", filled)).in(dataDir).within(limit));
+        String path = dataDir.relativize(probe(dataDir)).toString();
+        return Programs.run(WalCommand.call(restoreCommand, name, path, dataDir).within(limit));
     }
 
     /** Two checks can run at once. */

@@ -4,7 +4,6 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.PgPrograms;
-import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.Source;
@@ -274,9 +273,7 @@ final class NextWalCheck {
     private ProgramRun fetch(String command, String name) {
         try {
             return Programs.run(
-                    ProgramCall.of(List.of("/bin/sh", "-c", WalCommand.fill(command, name, PROBE)))
-                            .in(dataDir)
-                            .within(RESTORE_LIMIT));
+                    WalCommand.call(command, name, PROBE, dataDir).within(RESTORE_LIMIT));
         } finally {
             removeProbe();
         }

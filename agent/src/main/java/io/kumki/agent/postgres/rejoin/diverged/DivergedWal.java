@@ -6,7 +6,6 @@ import io.kumki.agent.postgres.files.SegmentFile;
 import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
-import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
@@ -202,11 +201,9 @@ public final class DivergedWal {
         }
         Path fetched = dataDir.resolve(FETCHED);
         Files.deleteIfExists(fetched);
-        String filled = WalCommand.fill(command.get(), segment, FETCHED);
         ProgramRun run =
                 Programs.run(
-                        ProgramCall.of(List.of("/bin/sh", "-c", filled))
-                                .in(dataDir)
+                        WalCommand.call(command.get(), segment, FETCHED, dataDir)
                                 .within(FETCH_LIMIT)
                                 .cancelledBy(cancellation));
         if (!run.succeeded() || Files.notExists(fetched)) {

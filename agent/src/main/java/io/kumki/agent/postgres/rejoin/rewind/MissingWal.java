@@ -2,13 +2,11 @@ package io.kumki.agent.postgres.rejoin.rewind;
 
 import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
-import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.WalCommand;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -66,11 +64,9 @@ public final class MissingWal {
         if (restoreCommand.isEmpty()) {
             return false;
         }
-        String command = WalCommand.fill(restoreCommand.get(), segment, "pg_wal/" + segment);
         ProgramRun run =
                 Programs.run(
-                        ProgramCall.of(List.of("/bin/sh", "-c", command))
-                                .in(dataDir)
+                        WalCommand.call(restoreCommand.get(), segment, "pg_wal/" + segment, dataDir)
                                 .within(ONE)
                                 .cancelledBy(cancellation));
         if (!run.succeeded()) {
