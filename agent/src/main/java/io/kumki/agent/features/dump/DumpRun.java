@@ -174,7 +174,7 @@ record DumpRun(
             throws IOException {
         Path partial = workFile("partial");
         try {
-            boolean unlogged = lacksUnloggedRows(source, file.database());
+            boolean unlogged = source.equals(local) && lacksUnloggedRows(source, file.database());
             DumpServer from = unlogged ? DumpServer.of(local.config(), leader) : source;
             ProgramRun run = dump(from, file.database(), partial);
             // The server's messages may be translated, so any error may be a recovery conflict.

@@ -99,7 +99,15 @@ final class DatabaseSurvey {
         }
         visits.keySet().retainAll(databases);
         databases.forEach(name -> visits.putIfAbsent(name, Visit.NONE));
-        due(installed).forEach(name -> visits.put(name, visit(local.to(name))));
+        Set<String> due = due(installed);
+        due.forEach(name -> visits.put(name, visit(local.to(name))));
+        if (due.stream()
+                .anyMatch(name -> visits.getOrDefault(name, Visit.NONE).failure().isPresent())) {
+            // only the catalog shows whether a database was just dropped or closed
+            try (Connection connection = PgConnections.open(local, SQL_LIMIT)) {
+                visits.keySet().retainAll(Set.copyOf(column(connection, DATABASES)));
+            }
+        }
 
         SortedMap<String, String> users = new TreeMap<>();
         visits.forEach((database, visit) -> {
@@ -163,16 +171,10 @@ final class DatabaseSurvey {
                     false);
         } catch (SQLException e) {
             String state = String.valueOf(e.getSQLState());
-            // it was just dropped or closed
-            boolean gone = state.matches("3D000|55000|57P04");
             // a missing locale or file, unlike an access rule, a lock or a full server
             boolean broken = state.matches("(XX|58|22)...");
             return new Visit(
-                    number,
-                    List.of(),
-                    Optional.empty(),
-                    Optional.of(Sql.message(e)).filter(_ -> !gone),
-                    broken);
+                    number, List.of(), Optional.empty(), Optional.of(Sql.message(e)), broken);
         }
     }
 

@@ -17,6 +17,7 @@ import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /**
  * A connection to a unix socket in the form that pgjdbc requires. The JDK has such channels, but
@@ -29,14 +30,17 @@ final class UnixSocket extends Socket {
 
     private final SocketChannel channel;
     private final Selector ready;
+    private final UnaryOperator<OutputStream> filter;
     private volatile int timeoutMillis;
 
-    private UnixSocket(SocketChannel channel, Selector ready) {
+    private UnixSocket(SocketChannel channel, Selector ready, UnaryOperator<OutputStream> filter) {
         this.channel = channel;
         this.ready = ready;
+        this.filter = filter;
     }
 
-    static UnixSocket connected(String path) throws IOException {
+    static UnixSocket connected(String path, UnaryOperator<OutputStream> filter)
+            throws IOException {
         SocketChannel channel;
         try {
             channel = SocketChannel.open(UnixDomainSocketAddress.of(path));
@@ -52,7 +56,7 @@ final class UnixSocket extends Socket {
             channel.close();
             throw e;
         }
-        return new UnixSocket(channel, ready);
+        return new UnixSocket(channel, ready, filter);
     }
 
     @Override
@@ -100,6 +104,10 @@ final class UnixSocket extends Socket {
 
     @Override
     public OutputStream getOutputStream() {
+        return filter.apply(output());
+    }
+
+    private OutputStream output() {
         return new OutputStream() {
             @Override
             public void write(int one) throws IOException {

@@ -21,7 +21,7 @@ public final class UnixSocketFactory extends SocketFactory {
 
     @Override
     public Socket createSocket() throws IOException {
-        return UnixSocket.connected(path);
+        return UnixSocket.connected(path, output -> output);
     }
 
     @Override
