@@ -49,6 +49,7 @@ final class LivedIn {
     /** Variables of its agents that were meant for other programs. */
     static final Map<String, String> VARIABLES =
             Map.ofEntries(
+                    Map.entry("TZ", "IST"),
                     Map.entry("PGBACKREST_SET", "20200101-000000F"),
                     Map.entry("PGBACKREST_TYPE", "standby"),
                     Map.entry("PGBACKREST_DRY_RUN", "y"));
