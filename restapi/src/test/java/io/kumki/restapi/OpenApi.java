@@ -31,7 +31,7 @@ public final class OpenApi {
             List.of("get", "head", "options", "post", "put", "patch", "delete");
 
     /** What the HTTP layer or an error in the agent answers: {@code default} describes these. */
-    private static final List<Integer> REFUSED = List.of(400, 414, 431, 500, 501);
+    private static final List<Integer> REFUSED = List.of(400, 414, 421, 431, 500, 501);
 
     private final Map<String, Object> root;
 

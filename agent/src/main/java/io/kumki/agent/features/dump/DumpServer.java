@@ -6,6 +6,7 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.sql.CatalogName;
 import io.kumki.agent.postgres.sql.ConnInfo;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgPass;
@@ -93,10 +94,8 @@ record DumpServer(PostgresConfig config, PgConnections.Target target) {
                         config.files().pgpass(),
                         PgPass.lines(target.hosts(), target.port(), role))) {
             return Programs.run(
-                    passwords
-                            .give(call)
+                    CatalogName.give(passwords.give(call), target, database)
                             .plus(List.of("--no-password", "--dbname=" + address.text()))
-                            .with("PGDATABASE", database)
                             .with(
                                     "PGOPTIONS",
                                     SessionSettings.forSuperusersPrograms(major) + OPTIONS));

@@ -36,7 +36,8 @@ public record ServerHome(Path path) implements AutoCloseable {
                 new PostgresConfig.Credentials(superuser, Optional.empty(), new TreeMap<>()),
                 "Kumki " + purpose,
                 Optional.empty(),
-                Optional.of(data));
+                Optional.of(data),
+                database);
     }
 
     Path write(String name, String text) throws IOException {

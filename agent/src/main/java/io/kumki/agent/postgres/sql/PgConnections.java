@@ -61,6 +61,7 @@ public final class PgConnections {
      * @param hosts one host, or several with commas between
      * @param superusersData if the role is the superuser, the local data directory. Its version
      *     shows which settings the login can have
+     * @param firstDatabase the database before any call of {@link #to}, where names are looked up
      */
     public record Target(
             String hosts,
@@ -69,7 +70,8 @@ public final class PgConnections {
             Credentials credentials,
             String applicationName,
             Optional<String> kerberosService,
-            Optional<Path> superusersData) {
+            Optional<Path> superusersData,
+            String firstDatabase) {
 
         public static Target of(
                 String hosts, int port, String database, Credentials credentials, String purpose) {
@@ -80,7 +82,8 @@ public final class PgConnections {
                     credentials,
                     "Kumki " + purpose,
                     Optional.empty(),
-                    Optional.empty());
+                    Optional.empty(),
+                    database);
         }
 
         /** Any server, as one of this member's configured roles. */
@@ -94,7 +97,8 @@ public final class PgConnections {
                     "Kumki " + purpose,
                     config.sockets().krbsrvname(),
                     Optional.of(config.files().dataDir())
-                            .filter(_ -> role.username().equals(config.superuser().username())));
+                            .filter(_ -> role.username().equals(config.superuser().username())),
+                    config.listen().database());
         }
 
         /** The local server as its superuser. */
@@ -120,7 +124,8 @@ public final class PgConnections {
                     credentials,
                     applicationName,
                     kerberosService,
-                    superusersData);
+                    superusersData,
+                    firstDatabase);
         }
 
         private Path socketFile() {
@@ -316,7 +321,13 @@ public final class PgConnections {
                                         + ":"
                                         + target.port())
                         .collect(Collectors.joining(","));
-        String database = URLEncoder.encode(target.database(), StandardCharsets.UTF_8);
+        Duration limit = Duration.ofSeconds(Long.parseLong(properties.getProperty("loginTimeout")));
+        Optional<CatalogName> raw =
+                CatalogName.of(target.to(target.firstDatabase()), target.database(), limit);
+        String database =
+                raw.isPresent()
+                        ? raw.get().give(target, properties)
+                        : URLEncoder.encode(target.database(), StandardCharsets.UTF_8);
         ScramKeyCache.install();
         try {
             return DriverManager.getConnection(

@@ -8,7 +8,9 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramCall;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.sql.CatalogName;
 import io.kumki.common.sql.SessionSettings;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -54,7 +56,7 @@ record DataChecks(Scratch scratch, ServerHome home, Cancellation cancellation) {
     Optional<String> query(String sql, String database) throws CannotVerify {
         ProgramRun run =
                 run(
-                        call("psql", "-c default_transaction_read_only=on")
+                        in(database, call("psql", "-c default_transaction_read_only=on"))
                                 .plus(
                                         List.of(
                                                 "--no-psqlrc",
@@ -63,7 +65,6 @@ record DataChecks(Scratch scratch, ServerHome home, Cancellation cancellation) {
                                                 "--tuples-only",
                                                 "--pset=null=NULL",
                                                 "--command=" + sql))
-                                .with("PGDATABASE", database)
                                 .with("PGCLIENTENCODING", "UTF8")
                                 .within(QUERY_LIMIT));
         if (!run.succeeded()) {
@@ -79,6 +80,18 @@ record DataChecks(Scratch scratch, ServerHome home, Cancellation cancellation) {
                 : Optional.of(
                         "backup.verify.query must return one true value, but returned "
                                 + (answer.isEmpty() ? "nothing" : quoted(answer)));
+    }
+
+    private ProgramCall in(String database, ProgramCall call) throws CannotVerify {
+        PostgresConfig postgres = scratch.postgres();
+        Optional<String> superuser = postgres.superuser().username();
+        String first = postgres.listen().database();
+        try {
+            return CatalogName.give(
+                    call, home.target(scratch.data(), superuser, first, "verification"), database);
+        } catch (IOException e) {
+            throw new CannotVerify(String.valueOf(e.getMessage()));
+        }
     }
 
     private ProgramCall call(String program, String options) {
