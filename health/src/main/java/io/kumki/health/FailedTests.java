@@ -18,7 +18,7 @@ final class FailedTests {
             case citus_groups, citus_roles -> Check.citus;
             case etcd, rewind, libraries, repository -> Check.standbys;
             case collations, databases -> Check.parameters;
-            case backup_files, archive, line -> Check.backups;
+            case backup_files, replay, archive, line -> Check.backups;
         };
     }
 
@@ -36,6 +36,7 @@ final class FailedTests {
             case databases -> "whether " + member + " can open the databases";
             case repository -> "whether " + member + " reaches the backups' repository";
             case backup_files -> "whether the newest backup has its files";
+            case replay -> "whether a restore could start its server";
             case archive -> "whether the archived WAL has a gap";
             case line -> "whether the archive has a foreign timeline";
         };
@@ -146,6 +147,13 @@ final class FailedTests {
                                     why,
                                     "Give it the leader's settings for pgBackRest, and check its mount, its network and its right to write.");
             case backup_files -> backup(test, why);
+            case replay ->
+                    warning(
+                            test,
+                            "a restore couldn't start its server with the configuration of "
+                                    + member,
+                            why,
+                            "Correct that setting. The backups themselves aren't affected.");
             case line -> foreignTimeline(test, why);
             case archive ->
                     warning(

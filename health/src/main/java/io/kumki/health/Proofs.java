@@ -196,7 +196,7 @@ public record Proofs(
                                             server.state() == EtcdMember.State.SILENT
                                                     && server.label().equals(test.subject()));
             case repository -> isCandidate(member);
-            case backup_files, archive, line ->
+            case backup_files, replay, archive, line ->
                     leads && BackupChecks.lastBackup(reports).isPresent();
         };
     }

@@ -52,6 +52,8 @@ public record SelfTest(
         repository(Question.failover, Duration.ofMinutes(30)),
         /** The newest backup has its files. The subject is the newest one that does. */
         backup_files(Question.restore, Duration.ofHours(1)),
+        /** PostgreSQL accepts the settings with which a restore would replay WAL. */
+        replay(Question.restore, Duration.ofHours(1)),
         /** The archived WAL after that backup has no gap. */
         archive(Question.restore, Duration.ofHours(1)),
         /**

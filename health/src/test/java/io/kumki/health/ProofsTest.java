@@ -45,6 +45,7 @@ class ProofsTest {
                     0 | 'test': 'backup_files', 'age_seconds': 0, 'error': 'secret' | critical yes yes no
                     0 | 'test': 'backup_files', 'subject': 'older', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
                     0 | 'test': 'backup_files', 'age_seconds': 3601 | unknown yes yes unknown
+                    0 | 'test': 'replay', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
                     0 | 'test': 'archive', 'age_seconds': 0, 'error': 'secret' | warning yes yes at_risk
                     2 | 'test': 'collations', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
                     0 | 'test': 'collations', 'subject': 'secret', 'age_seconds': 0, 'error': 'secret' | warning yes yes yes

@@ -275,7 +275,13 @@ class EvidenceIT {
 
     @Test
     @Order(8)
-    void deletedFilesOfABackup() throws Exception {
+    void aWrongSettingAndDeletedFilesOfABackup() throws Exception {
+        Path base = first.data().resolve("postgresql.base.conf");
+        String good = Files.readString(base);
+        Files.writeString(base, good + "work_mem = much\n");
+        watched.awaitEvidence("a restore couldn't start its server", "restore", "at_risk");
+        Files.writeString(base, good);
+
         Path backups = cluster.home().resolve("repo/backup/it");
         Path full = backups.resolve("latest").toRealPath();
         kumkictl.exits(0, "backup run --type diff");

@@ -8,7 +8,9 @@ import io.kumki.agent.features.backup.PgBackRest;
 import io.kumki.agent.features.backup.WriteTrial;
 import io.kumki.agent.features.backup.restore.BackupChoice;
 import io.kumki.agent.features.backup.restore.BaseBackup;
+import io.kumki.agent.postgres.isolated.IsolatedServer;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
+import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.health.SelfTest;
 import io.kumki.health.SelfTest.Kind;
 import java.io.IOException;
@@ -30,6 +32,14 @@ record RepositoryTests(PgBackRest tool) {
                                 Kind.repository,
                                 "untested",
                                 "only the repository's host has repo1-path"));
+    }
+
+    List<SelfTest> replay() throws IOException {
+        return List.of(
+                SelfTest.ended(
+                        Kind.replay,
+                        "",
+                        IsolatedServer.tryReplay(new ServerSetup(tool.postgres()))));
     }
 
     /** Runs on the primary. It chooses a backup as a restore to the present would. */

@@ -107,6 +107,16 @@ public record SelfTestPlans(
                     new RepositoryTests(
                             new PgBackRest(node.backup().get(), postgres, new Cancellation()));
             ofRepository(tests, backups.get(), now, leads).ifPresent(plans::add);
+            if (leads) {
+                plans.add(
+                        new Plan(
+                                Kind.replay,
+                                "",
+                                List.of(postgres, now.server().parameterProblems()),
+                                REPOSITORY_LIFE,
+                                SLOW_RETRY,
+                                tests::replay));
+            }
         }
         return plans;
     }

@@ -190,12 +190,48 @@ public record IsolatedServer(
         }
     }
 
+    /**
+     * Begins a start with the settings of a replay, on a copy of the member's control file. From
+     * PostgreSQL 15 on, that also loads the libraries and compares the settings with that file.
+     *
+     * @return why a restore couldn't start its server
+     */
+    public static Optional<String> tryReplay(ServerSetup installation) throws IOException {
+        try (ServerHome home = ServerHome.create("kumki-trial")) {
+            Path live = installation.dataDir();
+            Path data = home.path().resolve("data");
+            // an extension may create a directory in base
+            for (String directory : List.of("global", "base")) {
+                Files.createDirectories(data.resolve(directory), AtomicFiles.PRIVATE_DIRECTORY);
+            }
+            for (String file : List.of("PG_VERSION", "global/pg_control")) {
+                Files.copy(live.resolve(file), data.resolve(file));
+            }
+            // the server computes the first of these just before it would create its memory
+            String asked = installation.major() >= 15 ? "shared_memory_size" : "shared_buffers";
+            IsolatedServer server = new IsolatedServer(installation, data, home, live, Map.of());
+            ProgramRun run =
+                    Programs.run(
+                            installation
+                                    .programs()
+                                    .callInOwnLocale("postgres", "-C", asked, "-D", data.toString())
+                                    .plus(server.arguments(RECOVERY)));
+            return Optional.of(run.summary()).filter(_ -> !run.succeeded());
+        }
+    }
+
     private long preparedLimit() throws IOException {
         return ControlFile.read(installation.programs(), data).number("max_prepared_xacts setting");
     }
 
     /** The server's options for a shell, without its port and socket. */
     public String options(List<String> settings) throws IOException {
+        return arguments(settings).stream()
+                .map(ShellQuotes::added)
+                .collect(Collectors.joining(" "));
+    }
+
+    private List<String> arguments(List<String> settings) throws IOException {
         int major = DataDirectories.major(data);
         SortedMap<String, String> parameters = installation.parameters();
         parameters.keySet().removeAll(List.of("listen_addresses", "port", "cluster_name"));
@@ -216,7 +252,7 @@ public record IsolatedServer(
         List<String> arguments = new ArrayList<>(ServerParameters.commandLine(parameters));
         all.forEach(word -> arguments.add(word.startsWith("-") ? word : "--" + word));
         arguments.addAll(DataNeeds.raised(installation.programs(), data, arguments));
-        return arguments.stream().map(ShellQuotes::added).collect(Collectors.joining(" "));
+        return arguments;
     }
 
     /** Writes the configuration, which has none of the isolation. */

@@ -67,6 +67,10 @@ class IsolatedServerIT {
             start(copy);
 
             assertThat(copy.query(STATE)).isEqualTo("7MB 9MB 128MB late");
+            assertThat(IsolatedServer.tryReplay(new ServerSetup(copy.config))).isEmpty();
+            ServerSetup broken =
+                    new ServerSetup(copy.config(Map.of("shared_preload_libraries", "missing")));
+            assertThat(IsolatedServer.tryReplay(broken).orElseThrow()).contains("\"missing\"");
         }
     }
 
