@@ -122,9 +122,9 @@ class FitnessIT {
                                 && standby.status("/replica") == 503
                                 && isUnfit(cluster, standby),
                 cluster::describe);
-        String switchover = "switchover it --leader %s --candidate %s";
-        assertThat(ctl.reads("now\nn\n", 1, switchover.formatted(leader.name, standby.name)))
-                .contains("Warning: " + finding);
+        String switchover =
+                "switchover it --leader " + leader.name + " --candidate " + standby.name;
+        assertThat(ctl.reads("now\nn\n", 1, switchover)).contains("Warning: " + finding);
 
         standby.query("SELECT pg_stat_reset()");
         assertThat(ctl.prints("doctor")).contains(finding);

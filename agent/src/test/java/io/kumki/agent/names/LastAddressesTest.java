@@ -60,7 +60,7 @@ class LastAddressesTest {
         denied.add("m1");
         while (addresses.last("m1").isPresent() || addresses.inDoubt("m1")) {
             // a host in doubt gets its last address without waiting for the lookup
-            catchThrowable(() -> addresses.of("m1", failing("Temporary failure")));
+            var _ = catchThrowable(() -> addresses.of("m1", failing("Temporary failure")));
         }
 
         assertThatThrownBy(() -> addresses.of("m1", failing("Temporary failure")))

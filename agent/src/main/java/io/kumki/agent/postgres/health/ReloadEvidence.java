@@ -38,14 +38,6 @@ final class ReloadEvidence {
 
     private static final Duration WAIT = Duration.ofSeconds(1);
 
-    /** No line is applied if the server would refuse the files. */
-    private static final String IDLE_AND_WRITTEN =
-            """
-            SELECT (SELECT backend_type FROM pg_stat_get_activity(%d) WHERE %s),
-              (SELECT setting FROM pg_show_all_file_settings() WHERE lower(name) = '%s' AND applied
-                ORDER BY seqno DESC LIMIT 1)
-            """;
-
     /**
      * @param generated the value in the agent's own file, which may not be in force yet
      */
@@ -77,9 +69,17 @@ final class ReloadEvidence {
             return seen.withCheckpointer(Checkpointer.HAS_READ);
         }
         boolean hasRun = hasSignalled(postmaster, reload) && ProcessStatus.sleeps(checkpointer);
+        // no line is applied if the server would refuse the files
         String sql =
-                IDLE_AND_WRITTEN.formatted(
-                        checkpointer, MonitoringQuery.WAITS_FOR_WORK, ConfigFiles.SYNC_NAMES);
+                """
+                SELECT (SELECT backend_type FROM pg_stat_get_activity(%d) WHERE %s),
+                  (SELECT setting FROM pg_show_all_file_settings() WHERE lower(name) = '%s' AND applied
+                    ORDER BY seqno DESC LIMIT 1)
+                """
+                        .formatted(
+                                checkpointer,
+                                MonitoringQuery.WAITS_FOR_WORK,
+                                ConfigFiles.SYNC_NAMES);
         List<Optional<String>> row;
         try {
             row = heartbeat.ask(postmaster, WAIT, session -> Sql.textRows(session, sql)).getFirst();

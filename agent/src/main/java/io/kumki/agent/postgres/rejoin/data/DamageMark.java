@@ -12,6 +12,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
@@ -63,7 +64,7 @@ public record DamageMark(Path dataDir, Path file, Path noted) {
 
     /** The marked places, and those of the counted failures that are new. It writes nothing. */
     public SortedSet<String> places(List<Failure> counted) throws IOException {
-        SortedSet<String> places = new TreeSet<>();
+        NavigableSet<String> places = new TreeSet<>();
         Optional<Origin> origin = origin();
         if (origin.isPresent()) {
             lines(file).stream()

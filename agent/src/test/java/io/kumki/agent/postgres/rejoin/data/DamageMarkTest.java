@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What keeps and what clears the memory of damaged pages. */
 class DamageMarkTest {
 
-    private static final Instant LATER = Instant.now().plus(Duration.ofDays(1));
+    private static final Instant LATER = Instant.parse("2200-01-01T00:00:00Z");
     private static final Failure SHOP = new Failure(16384, "the database bücher", LATER);
     private static final Failure SHARED = new Failure(0, "the shared catalogs", LATER);
 
