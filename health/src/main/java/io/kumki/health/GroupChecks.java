@@ -61,9 +61,8 @@ final class GroupChecks {
         ApplicationNames.clashes(view.members().keySet())
                 .forEach(clash ->
                         checks.findings.add(Check.members.warning(clash, "Rename all but one.")));
-        for (SharedAddress shared : SharedAddress.among(view.members().values())) {
-            checks.findings.add(Check.members.warning(shared.text(), SharedAddress.REMEDY + "."));
-        }
+        SharedAddress.among(view.members().values())
+                .forEach(shared -> checks.findings.add(of(shared)));
         checks.rehearsal.standbys().stream()
                 .filter(report -> report.running() && !report.primary())
                 .forEach(checks::standby);
@@ -318,5 +317,12 @@ final class GroupChecks {
                 .forEach(problem -> findings.add(Check.settings.warning(problem, remedy)));
         DynamicKeys.unknown(config.values())
                 .forEach(problem -> findings.add(Check.settings.note(problem, remedy)));
+    }
+
+    /** As the leader, one of these members could be reached by no standby or client. */
+    static Finding of(SharedAddress shared) {
+        return Check.members
+                .warning(shared.text(), SharedAddress.REMEDY + ".")
+                .answers(Answer.at_risk, Question.failover);
     }
 }

@@ -4,6 +4,7 @@ import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.cluster.Amounts;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.SharedAddress;
 import io.kumki.health.Finding.Check;
 import io.kumki.health.Question.Answer;
 import io.kumki.health.SelfTest.Kind;
@@ -49,7 +50,7 @@ public record Proofs(
 
     /** Why this standby may not be able to do the leader's job. */
     public List<Finding> against(Report standby) {
-        return Stream.concat(damage(standby), ofStandby(standby).stream())
+        return Stream.concat(knownFaults(standby), ofStandby(standby).stream())
                 .filter(finding -> finding.effects().containsKey(Question.failover))
                 .toList();
     }
@@ -65,17 +66,20 @@ public record Proofs(
                                 .filter(shown -> OF_FITNESS.contains(shown.test().kind()))
                                 .flatMap(shown -> judge(shown).stream()),
                         accessRules(standby).stream());
-        return Stream.concat(damage(standby), lacks)
+        return Stream.concat(knownFaults(standby), lacks)
                 .filter(finding ->
                         finding.severity() == Finding.Severity.WARNING && isCandidate(standby))
                 .toList();
     }
 
-    /** The member's {@link DamageCheck}, which the verdict already has among its own findings. */
-    private Stream<Finding> damage(Report member) {
-        return facts.getOrDefault(member.member(), MemberFacts.NONE).findings().stream()
-                .filter(finding -> finding.check() == Check.checksums)
-                .map(finding -> finding.about(member.name()));
+    /** Damaged pages and a shared address, which the verdict has among its other findings. */
+    private Stream<Finding> knownFaults(Report member) {
+        return Stream.concat(
+                facts.getOrDefault(member.member(), MemberFacts.NONE).findings().stream()
+                        .filter(finding -> finding.check() == Check.checksums)
+                        .map(finding -> finding.about(member.name())),
+                SharedAddress.of(member.member(), view.members().values()).stream()
+                        .map(GroupChecks::of));
     }
 
     /** The age of the oldest test behind a "yes". All other evidence was gathered just now. */

@@ -17,6 +17,9 @@ class AddressFindingsTest {
                 .extracting(Finding::problem)
                 .contains(
                         "postgresql0 and postgresql2 have the same restapi.connect_address (192.0.2.0:8008)");
+        assertThat(scene.verdict().findings())
+                .filteredOn(finding -> finding.problem().contains("have the same"))
+                .allMatch(finding -> finding.effects().containsKey(Question.failover));
     }
 
     @Test

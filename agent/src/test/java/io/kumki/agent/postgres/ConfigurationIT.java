@@ -84,34 +84,40 @@ class ConfigurationIT {
     }
 
     @Test
-    void aLineThatTheServerRefusesStopsNoReloadAndIsReported() throws IOException {
+    void aLineThatTheServerRefusesStopsNoReloadOrStartAndIsReported() throws IOException {
         Path base = pg.config.files().dataDir().resolve("postgresql.base.conf");
         Path auto = base.resolveSibling("postgresql.auto.conf");
         String good = Files.readString(base);
-        Files.writeString(base, good + "work_mem = 6MB\ntemp_file_limit = 1GB\n");
+        Path more = base.resolveSibling("more.conf");
+        String state =
+                "SELECT concat_ws(' ', current_setting('work_mem'), current_setting('lock_timeout'), current_setting('shop.key'))";
+        Files.writeString(more, "lock_timeout = 9s\nshop.key = k\n");
+        Files.writeString(base, good + "work_mem = 6MB\ninclude 'more.conf'\n");
         await(pg.server.reload());
-        String wrong =
-                good
-                        + "work_mem = '7MB\ntemp_file_limit = 2GB\nwork_mme = 8MB\nshop.key = k\ninclude 'missing'\n";
+        Files.writeString(base, good + "work_mem = 6MiB\ninclude 'more.conf'\n");
+        await(pg.server.reload());
+        String line = "line " + (good.lines().count() + 1) + " of postgresql.base.conf";
+        assertThat(pg.server.parameterProblems())
+                .singleElement()
+                .asString()
+                .contains(line, "work_mem");
+
+        String wrong = good + "work_mem = '7MB\ninclude 'more.conf'\n";
         Files.writeString(base, wrong);
+        Files.delete(more);
         Files.writeString(auto, "jti = off\n", StandardOpenOption.APPEND);
 
         for (String names : List.of("a", "b", "")) {
             expectDone(pg.server.setSynchronousStandbyNames(Optional.of(names)));
 
             assertThat(pg.query("SHOW synchronous_standby_names")).isEqualTo(names);
-            assertThat(pg.query("SHOW work_mem")).as("the value in force").isEqualTo("6MB");
-            assertThat(pg.query("SHOW temp_file_limit")).isEqualTo("2GB");
+            assertThat(pg.query(state)).isEqualTo("6MB 9s k");
         }
-        assertThat(pg.query("SHOW shop.key")).isEqualTo("k");
+        expectDone(pg.server.restart(LIMIT, new Cancellation()));
+        assertThat(pg.query(state)).isEqualTo("6MB 9s k");
         assertThat(pg.server.parameterProblems())
                 .satisfiesExactly(
-                        one ->
-                                assertThat(one)
-                                        .contains(
-                                                "line "
-                                                        + (good.lines().count() + 1)
-                                                        + " of postgresql.base.conf"),
+                        one -> assertThat(one).contains(line),
                         one -> assertThat(one).contains("line 3 of postgresql.auto.conf"));
         assertThat(base).hasContent(wrong);
 

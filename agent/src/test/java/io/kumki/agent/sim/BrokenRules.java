@@ -26,6 +26,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /** The real rules with one thing wrong, to show that the simulation can fail. */
@@ -90,32 +91,27 @@ final class BrokenRules {
                 : Rules.decide(s);
     }
 
+    /**
+     * The real rules, with a wrong fact about the primary. {@link Observation} applies the change,
+     * because the steps of synchronous replication run after the rules.
+     */
+    record WrongFact(UnaryOperator<SyncSetting> change) implements Function<Situation, Decision> {
+        @Override
+        public Decision apply(Situation s) {
+            return Rules.decide(s);
+        }
+    }
+
     /** The checkpointer's wait event counts as evidence that it has read the setting. */
-    static Decision trustsWaitEvent(Situation s) {
-        return decideWith(
-                s,
-                sync ->
-                        sync.checkpointer() == Checkpointer.IDLE
-                                ? sync.withCheckpointer(Checkpointer.HAS_READ)
-                                : sync);
+    static SyncSetting trustsWaitEvent(SyncSetting sync) {
+        return sync.checkpointer() == Checkpointer.IDLE
+                ? sync.withCheckpointer(Checkpointer.HAS_READ)
+                : sync;
     }
 
     /** Only the value in force counts, whatever the files have. */
-    static Decision ignoresWrittenValue(Situation s) {
-        return decideWith(s, sync -> sync.withWritten(sync.inForce()));
-    }
-
-    private static Decision decideWith(Situation s, UnaryOperator<SyncSetting> change) {
-        if (!(s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary real)) {
-            return Rules.decide(s);
-        }
-        LocalServer.Answer seen =
-                new LocalServer.Answer.Primary(
-                        real.info().withSync(change.apply(real.info().sync())),
-                        real.timeline(),
-                        real.flushedLsn(),
-                        real.slots());
-        return Rules.decide(s.withServer(s.server().withAnswer(Optional.of(seen))));
+    static SyncSetting ignoresWrittenValue(SyncSetting sync) {
+        return sync.withWritten(sync.inForce());
     }
 
     /** A primary that answers counts as healthy. */

@@ -113,12 +113,7 @@ final class Observation {
                         server.startTime(),
                         VERSION,
                         senders,
-                        new LocalServer.SyncSetting(
-                                        server.syncNames(), server.workload().checkpointer())
-                                .withWritten(
-                                        server.syncNames().isEmpty() || server.refusesReloads()
-                                                ? ""
-                                                : server.writtenNames()),
+                        sync(node, server),
                         server.memoryTime(),
                         Optional.empty());
         if (server.primary()) {
@@ -143,6 +138,16 @@ final class Observation {
                 false,
                 slots,
                 server.confirms());
+    }
+
+    private static LocalServer.SyncSetting sync(SimNode node, SimServer server) {
+        boolean unread = server.syncNames().isEmpty() || server.refusesReloads();
+        LocalServer.SyncSetting real =
+                new LocalServer.SyncSetting(server.syncNames(), server.workload().checkpointer())
+                        .withWritten(unread ? "" : server.writtenNames());
+        return node.parts().rules() instanceof BrokenRules.WrongFact wrong
+                ? wrong.change().apply(real)
+                : real;
     }
 
     static String time(long worldNanos) {

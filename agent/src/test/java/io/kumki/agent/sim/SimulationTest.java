@@ -103,15 +103,15 @@ class SimulationTest {
                 argumentSet(
                         "an idle checkpointer has read the setting",
                         Mode.RELOADS,
-                        (Function<Situation, Decision>) BrokenRules::trustsWaitEvent,
+                        new BrokenRules.WrongFact(BrokenRules::trustsWaitEvent),
                         "no acknowledged commit is lost",
                         16L),
                 argumentSet(
                         "a refused value can't come into force",
                         Mode.RELOADS,
-                        (Function<Situation, Decision>) BrokenRules::ignoresWrittenValue,
+                        new BrokenRules.WrongFact(BrokenRules::ignoresWrittenValue),
                         "no acknowledged commit is lost",
-                        22L),
+                        17L),
                 argumentSet(
                         "a restart hides damaged WAL",
                         Mode.SICK,

@@ -1,6 +1,5 @@
 package io.kumki.ha.sync;
 
-import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SlotNames;
 import io.kumki.dcs.cluster.SyncState;
@@ -34,17 +33,16 @@ final class LostStandbys {
      * unnoticed.
      */
     private static boolean mayStay(Situation s, Answer.Primary primary, MemberName name) {
-        if (!SyncStandbys.doubtful(s, primary, name).isEmpty()) {
-            return false;
-        }
-        Optional<Member> member = s.cluster().member(name);
-        if (member.isPresent()) {
-            return member.get().status().running()
-                    && member.get().streams()
-                    && SyncStandbys.mayConfirm(s, member.get());
-        }
-        return !s.self().slots().used()
-                || primary.slots().stream()
-                        .anyMatch(slot -> slot.name().equals(SlotNames.of(name)));
+        boolean hasSlot =
+                s.self().slots().used()
+                        && primary.slots().stream()
+                                .anyMatch(slot -> slot.name().equals(SlotNames.of(name)));
+        return hasSlot
+                && SyncStandbys.doubtful(s, primary, name).isEmpty()
+                && s.cluster().member(name).stream()
+                        .allMatch(member ->
+                                member.status().running()
+                                        && member.streams()
+                                        && SyncStandbys.mayConfirm(s, member));
     }
 }

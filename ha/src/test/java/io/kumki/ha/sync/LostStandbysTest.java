@@ -12,6 +12,7 @@ import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** In strict mode, the key names n2, which no longer streams. */
@@ -30,7 +31,11 @@ class LostStandbysTest {
                         .withSync(new SyncSetting(inForce, Checkpointer.HAS_READ)),
                 2,
                 Situations.POSITION,
-                List.of(Situations.physicalSlot("n2", false, Situations.POSITION, false, "")));
+                Stream.of("n2", "n3")
+                        .map(name ->
+                                Situations.physicalSlot(
+                                        name, false, Situations.POSITION, false, ""))
+                        .toList());
     }
 
     private static Optional<Action> next(Situations given, Answer.Primary primary) {
@@ -82,10 +87,11 @@ class LostStandbysTest {
     }
 
     @Test
-    void anAbsentMemberLeavesWithItsSlot() {
+    void withoutItsSlotItLeavesBecauseOlderDataWouldGoUnnoticed() {
         Answer.Primary withoutSlot =
                 new Answer.Primary(primary("n2").info(), 2, Situations.POSITION, List.of());
 
         assertThat(written(next(strict().without("n2"), withoutSlot))).isEmpty();
+        assertThat(written(next(strict(), withoutSlot))).isEmpty();
     }
 }

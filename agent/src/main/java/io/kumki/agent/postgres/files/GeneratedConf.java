@@ -38,6 +38,11 @@ public final class GeneratedConf {
         return Optional.ofNullable(setting.getOrDefault("include", setting.get("include_dir")));
     }
 
+    /** Like {@link #needed}, and also a file that the line includes only if it exists. */
+    public static Optional<String> included(String line) {
+        return needed(line.replaceFirst("(?i)^\\s*include_if_exists", "include"));
+    }
+
     /** The settings of a file, the last one of each name; none if there is no such file. */
     public static SortedMap<String, String> read(Path file) throws IOException {
         return readLines(file, _ -> true);

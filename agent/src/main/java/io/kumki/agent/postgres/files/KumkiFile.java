@@ -72,11 +72,6 @@ public enum KumkiFile {
             Place.INSIDE,
             "Your own `postgresql.conf`, which the generated one includes.",
             "no"),
-    SUBSTITUTE_CONFIGURATION(
-            "kumki-substitute.conf",
-            Place.INSIDE,
-            "The valid lines of your own configuration files, for reloads while PostgreSQL refuses those files.",
-            "yes, while the server is stopped"),
     CONFIGURATION_COPY(
             "*.conf.backup",
             Place.INSIDE,
@@ -167,6 +162,11 @@ public enum KumkiFile {
             Place.BESIDE,
             "PostgreSQL has found [damaged pages](../trouble/crashes.md#damaged-pages) in this member's data. If it can't be created here, it is beside the `pgpass` file.",
             "only after a repair"),
+    ACCEPTED_SETTINGS(
+            ".kumki-settings",
+            Place.BESIDE,
+            "The last settings of your own configuration files that PostgreSQL accepted. They apply while it [refuses a line](configuration.md#a-line-that-postgresql-refuses) there. If it can't be created here, it is beside the `pgpass` file.",
+            "yes, while `doctor` names no such line"),
     NOTED_FAILURES(
             ".kumki-checksums",
             Place.BESIDE,

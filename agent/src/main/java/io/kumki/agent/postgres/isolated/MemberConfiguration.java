@@ -49,24 +49,30 @@ record MemberConfiguration(ServerSetup installation, Path directory) {
         }
         // a new machine gets its base file from this copy
         Path file = own.orElse(directory.resolve(base + ".backup"));
-        return Files.exists(file) ? withPresentPaths(file) : "";
+        Path home = own.map(path -> path.resolveSibling(".")).orElse(files.configDir());
+        return Files.exists(file) ? withPresentPaths(file, home) : "";
     }
 
-    /** A file's text, with includes that work before the data is in its place. */
-    private String withPresentPaths(Path file) throws IOException {
+    /**
+     * A file's text, with includes that work before the data is in its place.
+     *
+     * @param home where its relative includes begin
+     */
+    private String withPresentPaths(Path file, Path home) throws IOException {
         return ForeignText.read(file)
                 .lines()
-                .map(this::withPresentPath)
+                .map(line -> withPresentPath(line, home))
                 .collect(Collectors.joining("\n", "", "\n"));
     }
 
-    private String withPresentPath(String line) {
+    private String withPresentPath(String line, Path home) {
         SortedMap<String, String> setting = new TreeMap<>();
         GeneratedConf.parse(line, setting);
         if (setting.isEmpty() || !setting.firstKey().matches("include(_dir|_if_exists)?")) {
             return line;
         }
-        Path file = locate(setting.firstEntry().getValue());
+        Path file =
+                locate(home.resolve(setting.firstEntry().getValue()).toAbsolutePath().toString());
         return Files.exists(file)
                 ? GeneratedConf.lines(Map.of(setting.firstKey(), file.toString()))
                 : "";

@@ -3,9 +3,8 @@ package io.kumki.agent.postgres.process;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.process.ServerProcess.Signal;
 import io.kumki.agent.postgres.settings.ConfigFiles;
-import io.kumki.agent.postgres.settings.RefusedLines;
-import io.kumki.agent.postgres.settings.RefusedLines.Line;
-import io.kumki.agent.postgres.settings.RefusedLines.Rest;
+import io.kumki.agent.postgres.settings.FileLines;
+import io.kumki.agent.postgres.settings.FileLines.Line;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.sql.Sql;
@@ -24,7 +23,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reloads the server after the agent has written its files. It first asks whether the server would
- * accept them, leaves out the {@link RefusedLines}, and reports those. Thread-safe; calls block.
+ * accept them, leaves out the refused lines with a {@link Substitute}, and reports those.
+ * Thread-safe; calls block.
  */
 final class Reloads {
     private static final Logger LOG = LoggerFactory.getLogger(Reloads.class);
@@ -43,11 +43,16 @@ final class Reloads {
      */
     private record LeftOut(ProcessIdentity server, Line line, long modified) {}
 
+    /** Which of these errors are invalid values. Finding that out runs a program. */
+    private record Invalid(List<Line> errors, List<Line> values) {}
+
     private final ServerSetup installation;
     private final ServerProcess process;
     private final ConfigFiles files;
     private final Heartbeat heartbeat;
+    private final Substitute substitute;
     private volatile List<LeftOut> leftOut = List.of();
+    private volatile Invalid invalid = new Invalid(List.of(), List.of());
     private volatile Deadline nextCheck = Deadline.in(Duration.ZERO);
 
     /** The server couldn't be asked before the last signal, so it may have refused that reload. */
@@ -62,6 +67,7 @@ final class Reloads {
         this.process = process;
         this.files = files;
         this.heartbeat = heartbeat;
+        this.substitute = new Substitute(installation);
     }
 
     /** Returns whether the server could be signalled. */
@@ -93,53 +99,78 @@ final class Reloads {
     private void leaveOutRefused(ProcessIdentity server) throws IOException {
         List<LeftOut> found = new ArrayList<>();
         try {
-            for (int round = 0; round < MOST_ROUNDS; round++) {
-                RefusedLines refused = heartbeat.ask(server, WAIT, RefusedLines::find);
-                if (refused.lines().isEmpty()) {
-                    break;
-                }
-                refused.lines()
+            FileLines lines = heartbeat.ask(server, WAIT, FileLines::read);
+            for (int round = 0; round < MOST_ROUNDS && !lines.refused().isEmpty(); round++) {
+                lines.refused()
                         .forEach(line -> found.add(new LeftOut(server, line, modified(line))));
-                refused.leaveOut(installation, round < MOST_ROUNDS / 2 ? Rest.KEPT : Rest.DROPPED);
+                substitute.leaveOut(lines);
+                lines = heartbeat.ask(server, WAIT, FileLines::read);
             }
             unchecked = false;
+            leftOut = List.copyOf(found);
+            report(lines);
+            keep(lines);
         } catch (SQLException e) {
             notAsked(e);
         }
-        leftOut = List.copyOf(found);
-        report(List.of());
     }
 
     /**
-     * Reports lines that the server would refuse, from time to time.
+     * Reports the lines that the server would refuse, from time to time.
      *
      * @param reloaded whether the server has read its files since the last call
-     * @return whether the server has refused the agent's last reload, which must be repeated
+     * @return whether the agent must write its files and reload them again
      */
     boolean check(ProcessIdentity server, boolean reloaded) throws IOException {
-        boolean sameServer = leftOut.stream().allMatch(one -> one.server.equals(server));
-        if (!unchecked && !reloaded && sameServer && !nextCheck.passed()) {
+        if (!unchecked && !reloaded && !nextCheck.passed()) {
             return false;
         }
         // a start reads the files as the operator has them
         leftOut = leftOut.stream().filter(one -> one.server.equals(server)).toList();
         try {
-            List<Line> refused = heartbeat.ask(server, WAIT, RefusedLines::find).lines();
+            FileLines lines = heartbeat.ask(server, WAIT, FileLines::read);
             nextCheck = Deadline.in(BETWEEN_CHECKS);
-            report(refused);
-            boolean repeats = unchecked && !refused.isEmpty();
+            boolean refusedLast = unchecked && !lines.refused().isEmpty();
             unchecked = false;
-            return repeats;
+            report(lines);
+            if (reloaded) {
+                keep(lines);
+            }
+            // a start or an earlier agent has included the substitute for a reason that isn't known
+            return refusedLast || leftOut.isEmpty() && substitute.isIncluded();
         } catch (SQLException e) {
             notAsked(e);
             return false;
         }
     }
 
+    /** A full disk must not stop the reload. */
+    private void keep(FileLines lines) {
+        try {
+            if (lines.refused().isEmpty()) {
+                substitute.save(lines, invalidIn(lines));
+            }
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("error", e.toString())
+                    .log(
+                            "can't record the accepted settings, so a wrong line in the server's files could stop its reloads");
+        }
+    }
+
+    private List<Line> invalidIn(FileLines lines) {
+        Invalid known = invalid;
+        if (!known.errors.equals(lines.errors())) {
+            known = new Invalid(lines.errors(), substitute.withInvalidValues(lines.errors()));
+            invalid = known;
+        }
+        return known.values;
+    }
+
     /** Whether the operator has edited a file that the server doesn't read at present. */
     boolean refusedFileChanged() {
         return leftOut.stream()
-                .filter(one -> one.line.inOperatorsFile())
+                .filter(one -> one.line.isIncluded())
                 .anyMatch(one -> modified(one.line) != one.modified);
     }
 
@@ -148,7 +179,7 @@ final class Reloads {
         SortedMap<String, ParameterChange> waiting = new TreeMap<>();
         leftOut.stream()
                 .map(LeftOut::line)
-                .filter(Line::waitsForRestart)
+                .filter(Line::isAgentsSetting)
                 .forEach(line ->
                         waiting.put(
                                 line.name(),
@@ -170,15 +201,16 @@ final class Reloads {
         }
     }
 
-    private void report(List<Line> stillRefused) throws IOException {
+    private void report(FileLines now) throws IOException {
         Stream<Line> lines =
                 Stream.concat(
-                        leftOut.stream().map(LeftOut::line).filter(Line::inOperatorsFile),
-                        stillRefused.stream().filter(line -> !line.waitsForRestart()));
+                        leftOut.stream().map(LeftOut::line).filter(Line::isIncluded),
+                        (now.refused().isEmpty() ? invalidIn(now) : now.refused())
+                                .stream().filter(line -> !line.isAgentsSetting()));
         installation.refusedLines(
                 Stream.concat(
                                 lines.map(Line::problem).distinct(),
-                                RefusedLines.leftOutOfAutoConf(installation.dataDir()).stream())
+                                substitute.leftOutOfAutoConf().stream())
                         .toList());
     }
 

@@ -187,6 +187,33 @@ public final class ServerStarter {
         if (accessRules.isPresent()) {
             files.writeAccessRules(accessRules.get());
         }
+        Predicate<PostmasterPid> up = recovers ? PostmasterPid::ready : PostmasterPid::accepting;
+        OperationResult result = run(parameters, more, up, deadline, cancellation);
+        Substitute substitute = new Substitute(installation);
+        if (result instanceof OperationResult.Failed
+                && !recovers
+                && substitute.exists()
+                && !substitute.tryFiles().succeeded()) {
+            LOG.atWarn().log("the server refuses its files; trying their last accepted settings");
+            files.whileUnchanged(substitute::include);
+            return run(parameters, more, up, deadline, cancellation);
+        }
+        // a bootstrap's own access rules must never come back from a copy
+        if (result.done()
+                && !files.clientsHeldOff()
+                && !BootstrapAccess.runs(installation.dataDir())) {
+            backUpConfiguration();
+        }
+        return result;
+    }
+
+    private OperationResult run(
+            SortedMap<String, String> parameters,
+            List<String> more,
+            Predicate<PostmasterPid> up,
+            Deadline deadline,
+            Cancellation cancellation)
+            throws IOException, InterruptedException {
         removeStaleSocketLocks(parameters);
         if (cancellation.cancelled()) {
             return new OperationResult.Cancelled();
@@ -209,15 +236,7 @@ public final class ServerStarter {
                                 : "start-primary")
                 .addKeyValue("pid", started.pid())
                 .log("server process started");
-        Predicate<PostmasterPid> up = recovers ? PostmasterPid::ready : PostmasterPid::accepting;
-        OperationResult result = await(started, up, deadline, cancellation, ownLogging);
-        // a bootstrap's own access rules must never come back from a copy
-        if (result.done()
-                && !files.clientsHeldOff()
-                && !BootstrapAccess.runs(installation.dataDir())) {
-            backUpConfiguration();
-        }
-        return result;
+        return await(started, up, deadline, cancellation, ownLogging);
     }
 
     /** A missing socket directory ({@code /run} is empty after a boot) would refuse the start. */

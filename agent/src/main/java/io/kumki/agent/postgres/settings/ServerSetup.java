@@ -253,7 +253,7 @@ public final class ServerSetup {
     }
 
     /** The mode for one of the server's configuration files. */
-    AtomicFiles.Access access(Path file) throws IOException {
+    public AtomicFiles.Access access(Path file) throws IOException {
         return file.startsWith(dataDir())
                 ? AtomicFiles.Access.in(dataDir())
                 : AtomicFiles.Access.OWNER;

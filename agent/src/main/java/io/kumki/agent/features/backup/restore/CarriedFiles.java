@@ -3,6 +3,7 @@ package io.kumki.agent.features.backup.restore;
 import io.kumki.agent.postgres.files.ClusterLinks;
 import io.kumki.agent.postgres.files.DataRemoval;
 import io.kumki.agent.postgres.files.EarlierCopyMarker;
+import io.kumki.agent.postgres.files.IncludedFiles;
 import io.kumki.common.files.AtomicFiles;
 import io.kumki.common.files.ForeignText;
 import java.io.IOException;
@@ -46,6 +47,7 @@ final class CarriedFiles {
                 copyNested(entry, to.resolve(name));
             }
         }
+        copyIncluded(from.toAbsolutePath().normalize(), to);
         EarlierCopyMarker.remove(to); // an operator has chosen the new data
     }
 
@@ -61,6 +63,27 @@ final class CarriedFiles {
                     && Files.isRegularFile(file)
                     && Files.notExists(from.resolve(name))) {
                 Files.delete(file);
+            }
+        }
+    }
+
+    /** The server doesn't start without these, and must not read a file that was removed. */
+    private static void copyIncluded(Path from, Path to) throws IOException {
+        for (Path path : IncludedFiles.of(IncludedFiles.in(from))) {
+            if (!path.startsWith(from)) {
+                continue;
+            }
+            Path copy = to.resolve(from.relativize(path));
+            if (Files.isDirectory(path)) {
+                DataShelf.create(copy);
+                for (Path old : IncludedFiles.in(copy)) {
+                    if (Files.notExists(path.resolve(old.getFileName()))) {
+                        Files.delete(old);
+                    }
+                }
+            } else {
+                DataShelf.create(copy.resolveSibling(".").normalize());
+                copy(path, copy);
             }
         }
     }

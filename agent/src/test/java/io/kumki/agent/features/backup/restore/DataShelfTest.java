@@ -150,6 +150,28 @@ class DataShelfTest {
     }
 
     @Test
+    void whatTheConfigurationIncludesIsCarriedOverAsItIs() throws IOException {
+        Files.writeString(
+                dataDir.resolve("postgresql.base.conf"),
+                "include_dir 'empty'\nINCLUDE_IF_EXISTS = 'a/b/site.cfg' # ours\ninclude_dir 'conf.d'\n");
+        Files.createDirectories(dataDir.resolve("empty"));
+        Files.createDirectories(dataDir.resolve("conf.d"));
+        Path deep = Files.createDirectories(dataDir.resolve("a/b"));
+        Files.writeString(deep.resolve("site.cfg"), "include 'next'\n");
+        Files.writeString(deep.resolve("next"), "include 'site.cfg'\n");
+        Path removed =
+                Files.createDirectory(shelf.prepared().resolve("conf.d")).resolve("old.conf");
+        Files.createFile(removed);
+
+        CarriedFiles.copyConfiguration(dataDir, shelf.prepared());
+
+        assertThat(shelf.prepared().resolve("empty")).isEmptyDirectory();
+        assertThat(shelf.prepared().resolve("a/b/next"))
+                .hasSameTextualContentAs(deep.resolve("next"));
+        assertThat(removed).doesNotExist();
+    }
+
+    @Test
     void nothingMovesWhileTheWalVolumeIsMissing() throws IOException {
         Path unmounted = Files.move(wal, home.resolve("unmounted"));
 

@@ -7,7 +7,6 @@ import io.kumki.agent.postgres.rejoin.data.DamageMark.Failure;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -70,7 +69,7 @@ class DamageMarkTest {
 
     @Test
     void aCopyIsNotBlamedForItsSourcesStatistics(@TempDir Path home) throws IOException {
-        Failure ofSource = new Failure(5, "the database old", LATER.minus(Duration.ofDays(2)));
+        Failure ofSource = new Failure(5, "the database old", Instant.EPOCH);
 
         assertThat(markIn(home).places(List.of(ofSource))).isEmpty();
     }
