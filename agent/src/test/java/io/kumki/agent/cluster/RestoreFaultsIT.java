@@ -112,10 +112,10 @@ class RestoreFaultsIT {
         try (RestoreCluster shop = new RestoreCluster(2, "")) {
             shop.start();
             // the backup lacks this directory, which only the real configuration needs
-            Files.createDirectory(shop.leader.data().resolve("extra"));
+            Files.createDirectories(shop.leader.data().resolve("extra/logs"));
             Files.writeString(
                     shop.leader.data().resolve("postgresql.base.conf"),
-                    "include_dir 'extra'\n",
+                    "logging_collector = on\nlog_directory = 'extra/logs'\n",
                     StandardOpenOption.APPEND);
 
             assertThat(shop.restore(1, "--to-time", shop.between))

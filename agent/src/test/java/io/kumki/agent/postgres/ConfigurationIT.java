@@ -90,7 +90,7 @@ class ConfigurationIT {
         String good = Files.readString(base);
         Path more = base.resolveSibling("more.conf");
         String state =
-                "SELECT concat_ws(' ', current_setting('work_mem'), current_setting('lock_timeout'), current_setting('shop.key'))";
+                "SELECT concat_ws(' ', current_setting('work_mem'), setting, current_setting('shop.key')) FROM pg_file_settings WHERE name = 'lock_timeout' AND applied";
         Files.writeString(more, "lock_timeout = 9s\nshop.key = k\n");
         Files.writeString(base, good + "work_mem = 6MB\ninclude 'more.conf'\n");
         await(pg.server.reload());

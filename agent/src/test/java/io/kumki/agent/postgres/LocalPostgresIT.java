@@ -247,7 +247,7 @@ class LocalPostgresIT {
         // no change of parameters helps against it
         await(pg.server.applyConfiguration(pg.config(Map.of("work_mem", "5MB"))));
         Files.writeString(
-                pg.dataDir().resolve("postgresql.base.conf"),
+                pg.dataDir().resolve("postgresql.auto.conf"),
                 "include 'no_such_file.conf'\n",
                 StandardOpenOption.APPEND);
 
