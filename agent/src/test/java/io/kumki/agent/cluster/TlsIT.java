@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Two nodes whose servers let nobody in without a client certificate: superuser, standby and
  * rewinder each show one of their own, with keys in three forms. The agents, too, answer only each
- * other and whoever shows a certificate. The servers publish a short IPv6 address.
+ * other and clients with a certificate. The servers publish a short IPv6 address.
  */
 class TlsIT {
 

@@ -341,6 +341,7 @@ public record PgBackRest(
         int major = DataDirectories.major(postgres.files().dataDir());
         return ProgramCall.of(settings.program())
                 .plus(arguments)
+                .withoutClientSettings()
                 .with("PGOPTIONS", SessionSettings.forSuperusersPrograms(major))
                 .within(QUERY_LIMIT);
     }
