@@ -14,15 +14,15 @@
  *             deadline, and another one answers there as that leader, the server is left to that one
  *   fired     written by the guard when it has stopped the server: what it did, for the agent's log
  *
+ * With fast failover it also keeps a short lease. short-lease.c describes that, and its files.
+ *
  * Exit codes: 0 not needed any more (or it has fired), 1 it can't work, 3 another guard is there.
  */
-#define _GNU_SOURCE
+#include "guard.h"
+
 #include <arpa/inet.h>
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
-#include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -32,16 +32,13 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
+#include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
-#define MILLI 1000000LL
-#define SECOND 1000000000LL
-
-/* The interval at which the guard reads the deadline and writes its heartbeat. */
-#define LOOK (200 * MILLI)
+/* The longest time until the guard reads the deadline and writes its heartbeat again. Beats come sooner, and save this wake-up. */
+#define LOOK (250 * MILLI)
 /* An immediate shutdown needs milliseconds; a postmaster that doesn't react is killed with its children. */
 #define QUIT_LIMIT (250 * MILLI)
 #define KILL_LIMIT (5 * SECOND)
@@ -69,19 +66,13 @@ struct order {
     long long sequence;
 };
 
-/* From log-copy.c. */
-int copy_log(const char *path, char **command);
-
-/* From pooler-timer.c. */
-int pooler_timer(const char *directory, pid_t pooler, long long start);
-
 long long now(void) {
     struct timespec t;
     clock_gettime(CLOCK_BOOTTIME, &t);
     return t.tv_sec * SECOND + t.tv_nsec;
 }
 
-static void sleep_until(long long until) {
+void sleep_until(long long until) {
     struct timespec t = {until / SECOND, until % SECOND};
     while (clock_nanosleep(CLOCK_BOOTTIME, TIMER_ABSTIME, &t, NULL) == EINTR) continue;
 }
@@ -132,112 +123,6 @@ static void read_order(int directory, struct order *order) {
         if (whole == SLOTS) return;
         sleep_until(now() + READ_AGAIN);
     }
-}
-
-/* The data directory. Its device and inode tell it apart from another container's at the same path. */
-struct place {
-    char path[PATH_MAX];
-    dev_t device;
-    ino_t inode;
-};
-
-static int find_place(const char *path, struct place *data) {
-    struct stat found;
-    if (realpath(path, data->path) == NULL || stat(data->path, &found) != 0) return 0;
-    data->device = found.st_dev;
-    data->inode = found.st_ino;
-    return 1;
-}
-
-/* The postmaster's working directory is its data directory, and its children inherit it. */
-static int works_in(long pid, const struct place *data) {
-    char path[64];
-    struct stat cwd;
-    snprintf(path, sizeof path, "/proc/%ld/cwd", pid);
-    return stat(path, &cwd) == 0 && cwd.st_dev == data->device && cwd.st_ino == data->inode;
-}
-
-/* Each server process attaches a System V segment, even if most shared memory uses mmap. */
-static int has_shared_memory(long pid) {
-    static const char MARK[] = "/SYSV";
-    char path[64], text[4096 + sizeof MARK];
-    size_t kept = 0;
-    int found = 0;
-    snprintf(path, sizeof path, "/proc/%ld/maps", pid);
-    int file = open(path, O_RDONLY | O_CLOEXEC);
-    if (file < 0) return 0;
-    for (ssize_t length; !found && (length = read(file, text + kept, 4096)) > 0;) {
-        size_t all = kept + (size_t) length;
-        found = memmem(text, all, MARK, sizeof MARK - 1) != NULL;
-        kept = all < sizeof MARK - 2 ? all : sizeof MARK - 2;
-        memmove(text, text + all - kept, kept);
-    }
-    close(file);
-    return found;
-}
-
-/* Whether the process looks like a server's. The name alone isn't enough, because postgresql.bin_name can change it.
-   But the logger and a process that has just started have no shared memory. */
-static int is_server(long pid) {
-    char path[64], name[32];
-    snprintf(path, sizeof path, "/proc/%ld/comm", pid);
-    if (read_text(AT_FDCWD, path, name, sizeof name) == 0
-        && (strncmp(name, "postgres", 8) == 0 || strncmp(name, "postmaster", 10) == 0)) return 1;
-    return has_shared_memory(pid);
-}
-
-/* A zombie holds no resources, but stays until its parent reaps it. */
-static int lives(long pid) {
-    char path[64], text[256];
-    snprintf(path, sizeof path, "/proc/%ld/stat", pid);
-    if (read_text(AT_FDCWD, path, text, sizeof text) != 0) return 0;
-    char *after = strrchr(text, ')');
-    return after != NULL && after[1] == ' ' && after[2] != 'Z' && after[2] != 'X';
-}
-
-/* The process that postmaster.pid names; 0 if none. */
-static long named(const struct place *data) {
-    char path[PATH_MAX + 32], text[64];
-    snprintf(path, sizeof path, "%s/postmaster.pid", data->path);
-    if (read_text(AT_FDCWD, path, text, sizeof text) != 0) return 0;
-    long pid = strtol(text, NULL, 10);
-    if (pid < 0) pid = -pid; /* a single-user server */
-    return pid > 1 && lives(pid) ? pid : 0;
-}
-
-/* The process that postmaster.pid names, if it works in the data directory. Its program may have any name. */
-static long postmaster(const struct place *data) {
-    long pid = named(data);
-    return pid != 0 && works_in(pid, data) ? pid : 0;
-}
-
-/* Signals every server process of this data directory, and says how many there are. */
-static int each_process(const struct place *data, int signal) {
-    int count = 0, found = 0;
-    long server = postmaster(data);
-    DIR *proc = opendir("/proc");
-    if (proc == NULL) return 0;
-    for (struct dirent *entry; (entry = readdir(proc)) != NULL;) {
-        long pid = strtol(entry->d_name, NULL, 10);
-        /* check the working directory last: that accesses its file system, which may hang */
-        if (pid <= 1 || !(pid == server || is_server(pid)) || !works_in(pid, data) || !lives(pid)) continue;
-        if (pid == server) found = 1;
-        else kill((pid_t) pid, signal);
-        count++;
-    }
-    closedir(proc);
-    /* the postmaster comes last, because its end would release the commits that wait for a standby */
-    if (found) kill((pid_t) server, signal);
-    return count;
-}
-
-static int gone_within(const struct place *data, long long limit) {
-    long long until = now() + limit;
-    while (each_process(data, 0) > 0) {
-        if (now() >= until) return 0;
-        sleep_until(now() + 5 * MILLI);
-    }
-    return 1;
 }
 
 static void report(int directory, const char *format, ...) {
@@ -373,6 +258,62 @@ static int usable(const char *what, int result) {
     return result;
 }
 
+/* Takes the lock from a guard that keeps no short lease, which an upgrade leaves running. */
+static int take_over(int directory, int lock, const char *path) {
+    char text[PATH_MAX + 64] = {0}, process[64];
+    if (read_text(directory, "guard", text, sizeof text) != 0) return 0;
+    long pid = strtol(text, NULL, 10);
+    snprintf(process, sizeof process, "/proc/%ld/cmdline", pid);
+    memset(text, 0, sizeof text);
+    if (pid <= 1 || read_text(AT_FDCWD, process, text, sizeof text - 1) != 0 || strcmp(text + strlen(text) + 1, path) != 0) return 0;
+    return kill((pid_t) pid, SIGKILL) == 0 && flock(lock, LOCK_EX) == 0;
+}
+
+/* Waits for that time, a packet or the agent. The time-out of poll doesn't count suspended time, so it needs the timer. */
+static void await(int timer, long long until) {
+    struct pollfd files[SHORT_LEASE_FILES + 1] = {{.fd = timer, .events = POLLIN}};
+    struct itimerspec due = {.it_value = {until / SECOND, until % SECOND}};
+    timerfd_settime(timer, TFD_TIMER_ABSTIME, &due, NULL);
+    poll(files, (nfds_t) (1 + short_lease_files(files + 1)), LOOK / MILLI);
+}
+
+static long long earlier(long long one, long long other) {
+    return one < other ? one : other;
+}
+
+/* Returns when the guard isn't needed any more, or has stopped the server. */
+static void watch(int directory, int lock, int timer, const char *data) {
+    struct order order = {IDLE, 0, getppid(), 0};
+    for (;;) {
+        read_order(directory, &order);
+        long long due_again = short_lease_turn(data, order.state == ARMED, order.sequence);
+        long long seen = now();
+        char life[64];
+        int length = snprintf(life, sizeof life, "%-10d %-20lld\n", getpid(), seen);
+        (void) !pwrite(lock, life, (size_t) length, 0);
+        if (order.state == END) return;
+        /* a standby's guard keeps answering the primary while its own agent restarts */
+        if (order.state == IDLE && !short_lease_grants() && kill((pid_t) order.agent, 0) != 0 && errno == ESRCH) return;
+        if (order.state == ARMED && seen >= order.deadline - ASK_AHEAD) {
+            int due = seen >= order.deadline;
+            long long sequence = order.sequence;
+            int replaced = succeeded(directory, order.agent, due ? seen + ASK_LIMIT : order.deadline);
+            read_order(directory, &order);
+            if (order.sequence != sequence) continue; /* the answer may be from a new Kumki agent, which needs this guard */
+            if (replaced) {
+                dprintf(STDERR_FILENO, "kumki-lease-guard: another agent leads here now, so the server is left to it\n");
+                return;
+            }
+            if (due) {
+                stop_server(directory, data, order.deadline);
+                return;
+            }
+        }
+        long long next = earlier(seen + LOOK, due_again);
+        await(timer, order.state == ARMED ? earlier(order.deadline, next) : next);
+    }
+}
+
 int main(int argc, char **argv) {
     if (argc == 5 && strcmp(argv[1], "--pooler") == 0) return pooler_timer(argv[2], atoi(argv[3]), atoll(argv[4]));
     if (argc >= 4 && strcmp(argv[1], "--copy-log") == 0) return copy_log(argv[2], argv + 3);
@@ -384,40 +325,20 @@ int main(int argc, char **argv) {
     if (directory < 0) return 1;
     int lock = usable("guard", openat(directory, "guard", O_RDWR | O_CREAT | O_CLOEXEC, 0600));
     if (lock < 0) return 1;
-    if (flock(lock, LOCK_EX | LOCK_NB) != 0) return 3;
+    if (flock(directory, LOCK_EX | LOCK_NB) != 0) return 3;
+    if (flock(lock, LOCK_EX | LOCK_NB) != 0 && !take_over(directory, lock, argv[1])) return 3;
+    int timer = usable("timer", timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC));
+    if (timer < 0) return 1;
     /* Detach from the agent's signals and terminal. A failure here only makes the guard less robust. */
     setsid();
     for (int s = 1; s < 32; s++)
         if (s == SIGHUP || s == SIGINT || s == SIGPIPE || s == SIGTERM) signal(s, SIG_IGN);
+    short_lease_open(directory);
     if (chdir("/") != 0) return 1;
     (void) !mlockall(MCL_CURRENT | MCL_FUTURE);
     (void) !setpriority(PRIO_PROCESS, 0, -10);
 
-    struct order order = {IDLE, 0, getppid(), 0};
-    for (;;) {
-        read_order(directory, &order);
-        long long seen = now();
-        char life[64];
-        int length = snprintf(life, sizeof life, "%-10d %-20lld\n", getpid(), seen);
-        (void) !pwrite(lock, life, (size_t) length, 0);
-        if (order.state == END) return 0;
-        if (order.state == IDLE && kill((pid_t) order.agent, 0) != 0 && errno == ESRCH) return 0;
-        if (order.state == ARMED && seen >= order.deadline - ASK_AHEAD) {
-            int due = seen >= order.deadline;
-            long long sequence = order.sequence;
-            int replaced = succeeded(directory, order.agent, due ? seen + ASK_LIMIT : order.deadline);
-            read_order(directory, &order);
-            if (order.sequence != sequence) continue; /* the answer may be from a new Kumki agent, which needs this guard */
-            if (replaced) {
-                dprintf(STDERR_FILENO, "kumki-lease-guard: another agent leads here now, so the server is left to it\n");
-                return 0;
-            }
-            if (due) {
-                stop_server(directory, argv[2], order.deadline);
-                return 0;
-            }
-        }
-        long long next = seen + LOOK;
-        sleep_until(order.state == ARMED && order.deadline < next ? order.deadline : next);
-    }
+    watch(directory, lock, timer, argv[2]);
+    short_lease_release(argv[2]);
+    return 0;
 }

@@ -6,7 +6,8 @@
  * It becomes PROGRAM. A second process passes that program's standard error on, and also appends it to FILE (on tmpfs), which it
  * empties at COPY_LIMIT. That process needs no agent, and ends with the last writer. If it can't start, PROGRAM runs without it.
  */
-#define _GNU_SOURCE
+#include "guard.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

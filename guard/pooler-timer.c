@@ -10,7 +10,8 @@
  *   timer.pid      written by the timer when it is ready
  *   pgbouncer.log  shortened by the timer, because PostgreSQL needs the room on the same tmpfs
  */
-#define _GNU_SOURCE
+#include "guard.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -25,10 +26,6 @@
 #define LOG_KEPT (64 * 1024)
 /* Fields of /proc/PID/stat from the state to the start time. */
 #define FIELDS_TO_START 20
-
-/* From lease-guard.c. */
-long long now(void);
-int read_text(int directory, const char *path, char *text, size_t size);
 
 static volatile sig_atomic_t terminated;
 

@@ -1,5 +1,6 @@
 package io.kumki.agent;
 
+import java.net.InetSocketAddress;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
@@ -263,7 +264,8 @@ final class AgentParts {
                     guardProgram(),
                     StartChecks.runtimeBase(),
                     configuration.postgres().files().dataDir(),
-                    clock);
+                    clock,
+                    () -> InetSocketAddress.createUnresolved(node.rest().listen().host(), node.rest().listen().port()));
         } catch (IOException e) {
             throw new RefusedConfigException(String.valueOf(e.getMessage()));
         }

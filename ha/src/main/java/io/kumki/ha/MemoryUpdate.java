@@ -1,5 +1,6 @@
 package io.kumki.ha;
 
+import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.election.ElectionWatch;
 import io.kumki.ha.history.RemoteWatch;
 import io.kumki.ha.history.TimelineCheck;
@@ -48,7 +49,7 @@ public final class MemoryUpdate {
     }
 
     private static LifecycleMemory lifecycle(Situation s) {
-        LifecycleMemory known = s.memory().lifecycle();
+        LifecycleMemory known = FailsafeRules.observe(s, s.memory().lifecycle());
         return known.withBegunNanos(OptionalLong.of(known.begunNanos().orElse(s.nowNanos())))
                 .withWasPrimary(
                         s.server().answer().isPresent()

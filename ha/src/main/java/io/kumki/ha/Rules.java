@@ -1,5 +1,6 @@
 package io.kumki.ha;
 
+import io.kumki.ha.leader.CutOffRules;
 import io.kumki.ha.election.BrokenSwitchover;
 import io.kumki.ha.election.ElectionRules;
 import io.kumki.ha.fencing.FencingRules;
@@ -40,6 +41,7 @@ public final class Rules {
                     FencingRules::stopsWhenNamesakeLeads,
                     FencingRules::stopsWhenAnotherLeads,
                     FencingRules::stopsInheritedPromotion,
+                    CutOffRules::whileHeld,
                     EarlierCopyRules::stops,
                     StoreSilenceRules::ofWriter,
                     // whose data is this
@@ -58,6 +60,7 @@ public final class Rules {
                     OperatorRules::decide,
                     OngoingRules::decide,
                     BrokenSwitchover::onLeader,
+                    CutOffRules::leavesKeyToStandbys,
                     // nothing to run
                     KilledServerRules::decide,
                     DataDirectoryRules::decide,

@@ -1,5 +1,6 @@
 package io.kumki.ha;
 
+import io.kumki.ha.fencing.ShortLeaseRules;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ScheduledRestart;
@@ -33,6 +34,9 @@ import java.util.Optional;
 public final class Upkeep {
 
     private static final int PAUSES_REPLAY = 140_000;
+
+    /** For a change in etcd that may start no turn. */
+    private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
 
     private Upkeep() {}
 
@@ -69,6 +73,14 @@ public final class Upkeep {
             actions.add(new Action.RefreshLease());
         }
         RollbackMark.due(s).ifPresent(actions::add);
+        ShortLeaseRules.firstClosing(s).ifPresent(actions::add);
+        Optional<Action> escape = ShortLeaseRules.escape(s);
+        escape.ifPresent(actions::add);
+        boolean awaitsLeader =
+                s.settings().failsafeMode() && s.otherLeads() && FailsafeRules.mayHavePromised(s);
+        if (escape.isPresent() || awaitsLeader) {
+            again = Optional.of(LOOK_AGAIN);
+        }
         boolean bootstrapping =
                 !(memory.lifecycle().bootstrap() instanceof LifecycleMemory.BootstrapStage.None);
         boolean leads = s.server().primary() || s.server().standby() && s.followsRemote();
@@ -78,6 +90,7 @@ public final class Upkeep {
             leader(s.withMemory(memory), actions);
             if (s.server().answer().orElse(null) instanceof LocalServer.Answer.Primary primary
                     && s.ongoing().isEmpty()
+                    && escape.isEmpty()
                     // a configuration that was replaced without the key keeps its protection
                     && !ConfigUpgrade.turnsSynchronous(s)) {
                 SyncPlan.Next next = SyncPlan.next(s.withMemory(memory), primary);

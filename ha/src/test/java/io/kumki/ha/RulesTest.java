@@ -1,5 +1,6 @@
 package io.kumki.ha;
 
+import io.kumki.ha.leader.CutOffRows;
 import static io.kumki.ha.Situations.leader;
 import static io.kumki.ha.Situations.peer;
 import static io.kumki.ha.Situations.standby;
@@ -162,6 +163,7 @@ public class RulesTest {
                         RecoveryRows.all(),
                         SlowRecoveryRows.all(),
                         LeaderRows.all(),
+ CutOffRows.all(),
                         SwitchoverWaitRows.all(),
                         DownLeaderRows.all(),
                         EarlierCopyRows.all(),

@@ -1,5 +1,7 @@
 package io.kumki.ha;
 
+import io.kumki.ha.model.ShortLease;
+import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
@@ -313,6 +315,7 @@ public final class Situations {
                 Optional.empty(),
                 false,
                 Optional.empty(),
+ 0,
                 Optional.empty(),
                 new Lsn(position));
     }
@@ -332,6 +335,7 @@ public final class Situations {
                 Optional.empty(),
                 false,
                 Optional.empty(),
+ 0,
                 Optional.empty(),
                 new Lsn(position));
     }
@@ -471,30 +475,42 @@ public final class Situations {
     /** The option is on, and all members announce it. */
     public Situations fastFailover() {
         members.replaceAll((name, old) ->
-                new Member(
-                        name,
-                        old.addresses(),
-                        new Member.Status(
-                                old.status().state(),
-                                old.status().role(),
-                                old.status().version(),
-                                false,
-                                false,
-                                new TreeMap<>(),
-                                Optional.empty(),
-                                false,
-                                true,
-                                true),
-                        old.wal(),
-                        old.tags(),
-                        7));
+                withGuard(old, new GuardStatus(Optional.of(guardKey(name.value())), List.of(), Optional.empty())));
         return set("fast_failover", true);
     }
 
     public Situations silentMachine(String... names) {
         machines =
                 new Machines(
-                        Stream.of(names).map(MemberName::new).collect(Collectors.toSet()), false);
+                        Stream.of(names).map(MemberName::new).collect(Collectors.toSet()), machines.shortLease());
+        return this;
+    }
+
+    public static Member withGuard(Member member, GuardStatus guard) {
+        return announcing(member, Optional.of(guard), member.status().seenRevision());
+    }
+
+    public static Member withSeenRevision(Member member, long revision) {
+        return announcing(member, member.status().guard(), revision);
+    }
+
+    private static Member announcing(Member member, Optional<GuardStatus> guard, long revision) {
+        Member.Status old = member.status();
+        return member.withLeaseId(7)
+                .withStatus(new Member.Status(old.state(), old.role(), old.version(), false, false, new TreeMap<>(), Optional.empty(), false, guard, revision));
+    }
+
+    public static Member withoutGuardKey(Member member) {
+        return withGuard(member, new GuardStatus(Optional.empty(), List.of(), Optional.empty()));
+    }
+
+    public static String guardKey(String name) {
+        return "%032x".formatted(name.hashCode());
+    }
+
+    /** Changes the report of this member's lease guard. */
+    public Situations guard(UnaryOperator<ShortLease> change) {
+        machines = new Machines(machines.silent(), change.apply(machines.shortLease()));
         return this;
     }
 

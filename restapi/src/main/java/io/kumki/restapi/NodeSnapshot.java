@@ -71,7 +71,7 @@ public record NodeSnapshot(
      *     one
      * @param foreignTimeline why this standby's timeline doesn't belong to the cluster; empty if it
      *     does
-     * @param silentLeader with {@code fast_failover}, the leader whose machine doesn't answer
+     * @param silentLeader the leader whose machine doesn't answer this standby
      * @param walWriter the leader that wrote this standby's WAL on its timeline; empty if unknown
      * @param stall present while this primary can't commit
      * @param delays what backlogs cost now
@@ -84,7 +84,7 @@ public record NodeSnapshot(
             Optional<String> trouble,
             List<String> primaries,
             Optional<String> foreignTimeline,
-            Optional<String> silentLeader,
+            Optional<SilentLeader> silentLeader,
             Optional<String> walWriter,
             Optional<Stall> stall,
             Delays delays) {
@@ -93,6 +93,12 @@ public record NodeSnapshot(
             primaries = List.copyOf(primaries);
         }
     }
+
+    /**
+     * @param lapsedRevision up to this revision, the standby's grants of the short lease have run
+     *     out for good; 0 for none
+     */
+    public record SilentLeader(String name, long lapsedRevision) {}
 
     /**
      * A primary runs, but can't commit.

@@ -1980,6 +1980,7 @@ components:
         trouble: {type: string}
         foreign_timeline: {type: string}
         silent_leader: {type: string}
+        lapsed_revision: {type: integer, format: int64}
         wal_writer: {type: string, description: the leader that wrote this standby's WAL on its timeline}
         cannot_commit:
           type: object

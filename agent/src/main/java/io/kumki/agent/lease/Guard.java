@@ -80,6 +80,10 @@ public interface Guard {
         return Optional.empty();
     }
 
+    default ShortLeasePort shortLease() {
+        return ShortLeasePort.NONE;
+    }
+
     /** Whether the lease guard's process shows signs of life. On any thread. */
     default boolean leaseGuardRuns() {
         return false;

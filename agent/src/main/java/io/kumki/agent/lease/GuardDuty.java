@@ -1,5 +1,6 @@
 package io.kumki.agent.lease;
 
+import io.kumki.ha.fencing.ShortLeaseRules;
 import io.kumki.ha.model.Situation;
 import java.util.OptionalLong;
 
@@ -15,7 +16,9 @@ public final class GuardDuty {
     public static void tell(Guard guard, Situation s) {
         OptionalLong until = s.lease().leaderUntilNanos();
         guard.timing(s.settings().timing());
-        if (s.paused()
+        ShortLeaseRules.beats(s).ifPresent(guard.shortLease()::beat);
+        guard.shortLease().waive(ShortLeaseRules.waivedUntil(s));
+        if (isLeftToOperator(s)
                 || !s.couldWrite() && (until.isEmpty() || s.etcdSilent() || guard.failing())) {
             guard.idle();
         } else if (until.isPresent()) {
@@ -29,8 +32,13 @@ public final class GuardDuty {
 
     /** The agent ends in good order: a server that may still write keeps its guard. */
     public static void end(Guard guard, Situation s) {
-        if (s.paused() || !s.couldWrite()) {
+        if (isLeftToOperator(s) || !s.couldWrite()) {
             guard.end();
         }
+    }
+
+    /** Maintenance mode doesn't release a primary that the standbys may have replaced before. */
+    private static boolean isLeftToOperator(Situation s) {
+        return s.paused() && (s.iHoldKey() || !s.machines().cutOff());
     }
 }

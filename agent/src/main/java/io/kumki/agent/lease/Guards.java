@@ -78,6 +78,11 @@ public final class Guards implements Guard {
     }
 
     @Override
+    public ShortLeasePort shortLease() {
+        return leaseGuard.shortLease();
+    }
+
+    @Override
     public boolean leaseGuardRuns() {
         return leaseGuard.leaseGuardRuns();
     }

@@ -1,5 +1,7 @@
 package io.kumki.agent.lease;
 
+import java.util.function.Supplier;
+import java.net.InetSocketAddress;
 import io.kumki.agent.config.LeaseGuardMode;
 import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.time.LoopClock;
@@ -25,7 +27,7 @@ public final class LeaseGuard implements Guard {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseGuard.class);
 
-    /** The guard writes its sign of life five times a second. */
+    /** The guard writes its sign of life at least four times a second. */
     private static final Duration OLDEST_SIGN = Duration.ofSeconds(2);
 
     private static final Duration BETWEEN_STARTS = Duration.ofSeconds(1);
@@ -39,28 +41,32 @@ public final class LeaseGuard implements Guard {
     private final Path dataDir;
     private final LoopClock clock;
     private final DeadlineFile deadline;
+    private final GuardLink link;
     private @Nullable Order written;
     private boolean unwritable;
     private long lastStart;
     private boolean started;
     private boolean warned;
+    private boolean ending;
 
     /** The guard's last order. */
     private record Order(String state, long nanos) {}
 
     private LeaseGuard(
-            boolean required, Path program, Path directory, Path dataDir, LoopClock clock) {
+            boolean required, Path program, Path directory, Path dataDir, LoopClock clock, Supplier<InetSocketAddress> listen) throws IOException {
         this.required = required;
         this.program = program;
         this.directory = directory;
         this.dataDir = dataDir;
         this.clock = clock;
         this.deadline = new DeadlineFile(directory, clock);
+        this.link = new GuardLink(directory, clock, listen, this::guardEnded);
     }
 
     /**
      * @param program the guard's executable; empty if this installation has none
      * @param runtime a directory on tmpfs
+     * @param listen the REST API's address, at which the guard answers beats
      * @throws IOException if the mode is {@code required} and it can't work here: why
      */
     public static Guard of(
@@ -68,7 +74,7 @@ public final class LeaseGuard implements Guard {
             Optional<Path> program,
             Path runtime,
             Path dataDir,
-            LoopClock clock)
+            LoopClock clock, Supplier<InetSocketAddress> listen)
             throws IOException {
         if (mode == LeaseGuardMode.OFF) {
             return Guard.NONE;
@@ -83,7 +89,7 @@ public final class LeaseGuard implements Guard {
                                                     + program.map(Path::toString)
                                                             .orElse("(not installed)")));
             Path directory = RuntimeDirectory.of(runtime, dataDir);
-            return new LeaseGuard(required, executable, directory, dataDir, clock);
+            return new LeaseGuard(required, executable, directory, dataDir, clock, listen);
         } catch (IOException e) {
             String why = "the lease guard can't run: " + e.getMessage();
             if (required) {
@@ -118,6 +124,13 @@ public final class LeaseGuard implements Guard {
     @Override
     public void end() {
         write(new Order("end", 0));
+        ending = true;
+        link.stop();
+    }
+
+    @Override
+    public ShortLeasePort shortLease() {
+        return link;
     }
 
     @Override
@@ -138,14 +151,38 @@ public final class LeaseGuard implements Guard {
             write(order);
         }
         reportFired();
-        if (lives()) {
-            warned = false;
-        } else if (unwritable) {
-            // a guard without a deadline protects nothing
-            return;
-        } else if (!started || clock.nanos() - lastStart > BETWEEN_STARTS.toNanos()) {
+        boolean lives = lives();
+        link.responds(lives);
+        warned &= !lives;
+        // the first start also replaces a guard of an earlier release
+        if (!lives || !started && !link.isConnected()) {
+            startIfDue();
+        }
+    }
+
+    /** No turn may be due for seconds, and a fast failover relies on the guard meanwhile. */
+    private void guardEnded() {
+        if (!startIfDue()) {
+            clock.schedule(BETWEEN_STARTS, this::startUnlessConnected);
+        }
+    }
+
+    private void startUnlessConnected() {
+        if (!link.isConnected()) {
+            startIfDue();
+        }
+    }
+
+    /** A guard without a deadline protects nothing. */
+    private boolean startIfDue() {
+        boolean due =
+                written != null
+                        && !ending
+                        && (!started || clock.nanos() - lastStart >= BETWEEN_STARTS.toNanos());
+        if (due) {
             start();
         }
+        return due;
     }
 
     private void write(Order order) {
@@ -218,6 +255,7 @@ public final class LeaseGuard implements Guard {
                 .start(() -> {
                     try {
                         process.start().getOutputStream().close();
+ link.expectGuard();
                     } catch (IOException e) {
                         LOG.atError()
                                 .addKeyValue("error", e.toString())

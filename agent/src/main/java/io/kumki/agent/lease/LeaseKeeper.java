@@ -90,7 +90,7 @@ public final class LeaseKeeper {
 
     public Situation.Lease facts() {
         return new Situation.Lease(
-                leaseId, sentNanos, leaderUntilNanos, provenNanos, OptionalLong.empty());
+                leaseId, sentNanos, leaderUntilNanos, provenNanos, OptionalLong.empty(), keptUntilNanos);
     }
 
     /** Why leadership isn't proven at this instant; empty if it is. On any thread. */

@@ -1,5 +1,6 @@
 package io.kumki.agent.node;
 
+import io.kumki.agent.lease.ShortLeasePort;
 import io.kumki.agent.lease.FailsafePromise;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.lease.NameWatch;
@@ -57,6 +58,7 @@ final class ActionPerformer {
     private final Consumer<Action.Exit> onExit;
     private final Runnable wake;
     private final Peers peers;
+    private final ShortLeasePort shortLease;
     private final FailsafePromise promise;
     private final NameWatch names;
     private final EndingLimit ending;
@@ -96,6 +98,7 @@ final class ActionPerformer {
         this.config = parts.config();
         this.onExit = parts.onExit();
         this.peers = parts.peers();
+        this.shortLease = parts.guard().shortLease();
         this.lease = own.lease();
         this.names = own.names();
         this.ending = own.ending();
@@ -176,6 +179,10 @@ final class ActionPerformer {
             case Action.AcquireLeadership(var claim) -> acquire(s, claim);
             case Action.ReleaseLeadership(var lsn) -> release(s, lsn.orElse(null));
             case Action.FreeLeaderKey(var held) -> written(store.freeLeader(held, s.cluster()));
+            case Action.EndGrants(long revision) -> {
+                shortLease.close(revision);
+                yield done();
+            }
             case Action.BeginBootstrap() -> written(store.beginBootstrap());
             case Action.CancelBootstrap() -> written(store.cancelBootstrap());
             case Action.TakeLeadAfterBootstrap() -> written(lease.takeAfterBootstrap());

@@ -132,6 +132,7 @@ final class DecisionLog {
             case Action.CancelOperation _ -> "cancel the running operation";
             case Action.AcquireLeadership _ -> "take the leader key";
             case Action.FreeLeaderKey _ -> "free the leader key";
+            case Action.EndGrants _ -> "refuse the short lease";
             case Action.BeginBootstrap _ -> "begin the bootstrap";
             case Action.CancelBootstrap _ -> "cancel the bootstrap";
             case Action.TakeLeadAfterBootstrap _ -> "take the new cluster's leader key";

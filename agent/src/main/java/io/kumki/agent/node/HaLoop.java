@@ -1,5 +1,6 @@
 package io.kumki.agent.node;
 
+import io.kumki.ha.model.ShortLease;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.lease.GuardDuty;
 import io.kumki.agent.lease.LeaseAlarm;
@@ -103,7 +104,7 @@ public final class HaLoop {
                                 this::tellGuards,
                                 this::setLeaseAlarm,
                                 this::runUrgent));
-        this.machines = new MachineWatch(parts, knowledge, this::wake, this::cutOffChanged);
+        this.machines = new MachineWatch(parts, knowledge, this::wake);
         companions.add(this::reportEndOfLeadership);
         companions.add(this::saveConfiguration);
         companions.add(whileRunning(_ -> primaries.look()));
@@ -128,9 +129,23 @@ public final class HaLoop {
         urgent.add(whileRunning(companion));
     }
 
-    private void cutOffChanged() {
-        publisher.publish();
-        runUrgent();
+    /** Doesn't wait for a turn, which may itself be waiting for etcd or the suspended server. */
+    private void guardReported(ShortLease report) {
+        ShortLease before = knowledge.guardReported(report);
+        if (!running) {
+            return;
+        }
+        if (report.held() != before.held()) {
+            parts.server().isHeld(report.held());
+            publisher.publish();
+            runUrgent();
+        }
+        if (report.state() != before.state()) {
+            publisher.fresh(Duration.ZERO).onSuccess(_ -> runUrgent());
+        }
+        if (report.needsTurnAfter(before)) {
+            wake();
+        }
     }
 
     private void runUrgent() {
@@ -186,6 +201,7 @@ public final class HaLoop {
         running = true;
         parts.store().configure(knowledge.settings().timing());
         parts.store().watch(change -> clock.execute(() -> changed(change)));
+        parts.guard().shortLease().onReport(this::guardReported);
         parts.server().onProcessChange(() -> clock.execute(this::wake));
         wake();
     }
@@ -239,7 +255,13 @@ public final class HaLoop {
                     scheduleTurn(MEMBER_CHANGE_DELAY);
                 }
             }
-            case STATUS, SYNC, OTHER -> {}
+            case SYNC -> {
+                // the guard needs the new revision, and a fast failover waits for that
+                if (knowledge.view().leadership().heldBy(me) && knowledge.settings().fastFailover()) {
+                    wake();
+                }
+            }
+            case STATUS, OTHER -> {}
         }
     }
 

@@ -1,5 +1,7 @@
 package io.kumki.agent.node;
 
+import io.kumki.ha.model.ShortLease;
+import java.util.Set;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
@@ -207,8 +209,15 @@ final class Knowledge {
         view = view.withMembers(members);
     }
 
-    void machinesObserved(Machines observed) {
-        machines = observed;
+    void machinesObserved(Set<MemberName> silent) {
+        machines = new Machines(silent, machines.shortLease());
+    }
+
+    /** Returns the report before this one. */
+    ShortLease guardReported(ShortLease report) {
+        ShortLease before = machines.shortLease();
+        machines = new Machines(machines.silent(), report);
+        return before;
     }
 
     void serverObserved(LocalServer observed) {

@@ -31,11 +31,6 @@ final class MachineWatch {
 
     private static final Logger LOG = LoggerFactory.getLogger(MachineWatch.class);
 
-    /**
-     * How long a primary without its standbys has to renew its lease, before it turns clients away.
-     */
-    private static final Duration RENEWAL_LIMIT = Duration.ofMillis(500);
-
     /** Each probe has a thread. An election waits a second for a dead member beyond these. */
     private static final int MOST_WATCHED_BY_STANDBY = 8;
 
@@ -45,26 +40,17 @@ final class MachineWatch {
     private final LoopParts parts;
     private final Knowledge knowledge;
     private final Runnable wake;
-    private final Runnable cutOffChanged;
     private final Map<Target, Runnable> probes = new LinkedHashMap<>();
     private final Set<MemberName> silent = new TreeSet<>();
 
-    /** The end of the lease when this primary lost its standbys. Any renewal ends the doubt. */
-    private OptionalLong doubtedLease = OptionalLong.empty();
-
-    private boolean awaitsRenewal;
-    private boolean cutOff;
-
-    MachineWatch(LoopParts parts, Knowledge knowledge, Runnable wake, Runnable cutOffChanged) {
+    MachineWatch(LoopParts parts, Knowledge knowledge, Runnable wake) {
         this.parts = parts;
         this.knowledge = knowledge;
         this.wake = wake;
-        this.cutOffChanged = cutOffChanged;
     }
 
     void afterTurn(Situation s) {
         watch(wanted(s));
-        checkOwnLead(s);
     }
 
     void stop() {
@@ -107,7 +93,7 @@ final class MachineWatch {
             end.run();
             probes.remove(target);
             silent.remove(target.name());
-            tell();
+            knowledge.machinesObserved(silent);
         });
     }
 
@@ -130,58 +116,8 @@ final class MachineWatch {
                             pulse == Pulse.SILENT
                                     ? "neither the agent nor the server of a member accepts connections"
                                     : "a member accepts connections again");
-            tell();
-            checkOwnLead(knowledge.now());
+            knowledge.machinesObserved(silent);
             wake.run();
         }
-    }
-
-    private void checkOwnLead(Situation s) {
-        if (cutOff && !doubtedLease.equals(s.lease().leaderUntilNanos())) {
-            setCutOff(false);
-        }
-        if (!cutOff && !awaitsRenewal && couldBeReplaced(s)) {
-            awaitsRenewal = true;
-            doubtedLease = s.lease().leaderUntilNanos();
-            Duration extra = silent.size() > 1 ? Duration.ZERO : FastFailoverRules.ALONE_AFTER;
-            parts.clock().schedule(RENEWAL_LIMIT.plus(extra), this::renewalIsDue);
-            wake.run();
-        }
-    }
-
-    /** The silent standbys are enough for an election, so no commit is confirmed here anyway. */
-    private boolean couldBeReplaced(Situation s) {
-        SyncState sync = s.cluster().sync();
-        boolean mayAct =
-                silent.size() > 1
-                        || silent.stream()
-                                .anyMatch(one ->
-                                        FastFailover.mayActAlone(s.cluster(), s.settings(), one));
-        return mayAct
-                && s.leads()
-                && FastFailover.applies(s.cluster(), s.settings())
-                && silent.stream().filter(sync::namesStandby).count() > sync.syncQuorum();
-    }
-
-    private void renewalIsDue() {
-        awaitsRenewal = false;
-        Situation s = knowledge.now();
-        if (doubtedLease.isPresent() && doubtedLease.equals(s.lease().leaderUntilNanos())) {
-            LOG.warn(
-                    "this primary reaches neither its standbys nor etcd, and may have a successor. It fails /primary and closes its pooler until it has renewed its lease");
-            setCutOff(true);
-        } else {
-            checkOwnLead(s);
-        }
-    }
-
-    private void setCutOff(boolean now) {
-        cutOff = now;
-        tell();
-        cutOffChanged.run();
-    }
-
-    private void tell() {
-        knowledge.machinesObserved(new Machines(silent, cutOff));
     }
 }

@@ -99,7 +99,7 @@ final class SnapshotMaker {
                         CrashRules.trouble(s),
                         primaries,
                         TimelineCheck.surelyForeign(s),
-                        FastFailoverRules.confirmedSilent(s).map(MemberName::value),
+                        FastFailoverRules.confirmedSilent(s).map(name -> new NodeSnapshot.SilentLeader(name.value(), FastFailoverRules.lapsedRevision(s))),
                         WalOrigin.writer(s).map(MemberName::value),
                         Stalls.blockingWrites(s)
                                 .filter(_ -> !s.followsRemote())

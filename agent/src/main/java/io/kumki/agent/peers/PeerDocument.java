@@ -82,6 +82,7 @@ final class PeerDocument {
                 Optional.ofNullable(document.getString("unable")),
                 wal.getBoolean("confirms_commits", false),
                 Optional.ofNullable(document.getString("silent_leader")),
+ document.getLong("lapsed_revision", 0L),
                 Optional.ofNullable(document.getString("wal_writer")),
                 new Lsn(primary || replayed == null ? 0 : replayed));
     }

@@ -114,6 +114,11 @@ public final class LocalPostgres implements PostgresServer {
         return onContext(observations.next());
     }
 
+    @Override
+    public void isHeld(boolean held) {
+        observations.isHeld(held);
+    }
+
     private LocalServer observeWhole() throws IOException, InterruptedException {
         LocalServer seen = operations.observe();
         // runs outside the loop iteration, because it may start programs; the next observation has

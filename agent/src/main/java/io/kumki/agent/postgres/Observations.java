@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import io.kumki.common.background.Background;
 import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
@@ -37,6 +39,8 @@ final class Observations {
     private final BooleanSupplier noProcessCanRun;
     private final Executor threads;
     private volatile Optional<LocalServer> last = Optional.empty();
+    private final Set<CompletableFuture<LocalServer>> awaited = ConcurrentHashMap.newKeySet();
+    private volatile boolean held;
 
     Observations(
             Callable<LocalServer> withQuery,
@@ -53,20 +57,30 @@ final class Observations {
 
     /** May never complete, if it is the first to find that the disk hangs. */
     CompletableFuture<LocalServer> next() {
-        CompletableFuture<LocalServer> seen =
-                withQuery.hangs()
-                        ? fallBack()
-                        : withQuery
-                                .call()
-                                .orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS)
-                                .exceptionallyCompose(failure ->
-                                        failure instanceof TimeoutException
-                                                ? fallBack()
-                                                : CompletableFuture.failedFuture(failure));
+        CompletableFuture<LocalServer> seen = held || withQuery.hangs() ? fallBack() : query();
         return seen.thenApply(server -> {
             last = Optional.of(server);
             return server;
         });
+    }
+
+    private CompletableFuture<LocalServer> query() {
+        CompletableFuture<LocalServer> answer =
+                withQuery.call().orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+        awaited.add(answer);
+        return answer.whenComplete((_, _) -> awaited.remove(answer))
+                .exceptionallyCompose(failure ->
+                        failure.getCause() instanceof TimeoutException
+                                ? fallBack()
+                                : CompletableFuture.failedFuture(failure));
+    }
+
+    /** A suspended server answers no query, so those under way count as timed out. */
+    void isHeld(boolean now) {
+        held = now;
+        if (now) {
+            awaited.forEach(answer -> answer.completeExceptionally(new TimeoutException()));
+        }
     }
 
     private LocalServer notingLateAnswer(Callable<LocalServer> look) throws Exception {
@@ -84,7 +98,7 @@ final class Observations {
                 ? start(this::withoutDisk)
                 : withoutQuery
                         .call()
-                        .thenApply(seen -> seen.silent() && answersLate() ? seen.refusing() : seen);
+                        .thenApply(seen -> seen.silent() && (held || answersLate()) ? seen.refusing() : seen);
     }
 
     private boolean answersLate() {

@@ -52,6 +52,12 @@ public interface PostgresServer {
     /** Sets the members' names, which distinguish them from other consumers of WAL. */
     default void membersAre(List<MemberName> names) {}
 
+    /**
+     * While the lease guard holds the server, an observation doesn't wait for a query, and shows a
+     * server that is alive without an answer.
+     */
+    void isHeld(boolean held);
+
     /** Begins to end the sessions that the standby's replay waits for, and logs them. */
     default void unblockReplay() {}
 

@@ -1,5 +1,6 @@
 package io.kumki.agent.lease;
 
+import java.net.InetSocketAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -239,7 +240,7 @@ class LeaseGuardFilesIT {
         Path ballast = full.resolve("ballast");
         Guard told =
                 LeaseGuard.of(
-                        LeaseGuardMode.REQUIRED, Optional.of(program), full, directory, clock);
+                        LeaseGuardMode.REQUIRED, Optional.of(program), full, directory, clock, () -> InetSocketAddress.createUnresolved("127.0.0.1", 0));
         try {
             fill(ballast);
             told.armed(clock.nanos() + AWAY.toNanos(), Timing.DEFAULT);

@@ -144,8 +144,7 @@ class RestartScheduleTest {
                         new TreeMap<>(),
                         Optional.of(restart),
                         false,
-                        false,
-                        false);
+                        Optional.empty(), 0);
         Member written =
                 new Member(
                         ME,

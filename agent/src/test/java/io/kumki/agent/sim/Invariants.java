@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *       the store broke its promise and revoked the key early, only up to the deadline that its
  *       agent had proved, and not after another took the key. In failsafe mode a free key is
  *       enough, up to the deadline that all members agreed to.
+ *   <li><b>The fence</b>: see {@link Fences}.
  *   <li><b>One line.</b> A server commits only on the newest branch of the log; a branch is written
  *       by the one server that began it.
  *   <li><b>A switchover loses nothing</b>: who is promoted after a leader stepped down on request
@@ -61,6 +62,7 @@ final class Invariants {
     private final Contenders contenders;
     private final KeylessPrimaries keyless;
     private final CommitFlow flow;
+    private final Fences fences;
     private final RemoteCommits remoteCommits;
     private final SortedMap<String, Commit> lastCommit = new TreeMap<>();
     private @Nullable Branch newest;
@@ -99,12 +101,17 @@ final class Invariants {
         this.contenders = new Contenders(cluster);
         this.keyless = new KeylessPrimaries(cluster);
         this.flow = new CommitFlow(cluster);
+        this.fences = new Fences(cluster);
         this.remoteCommits = new RemoteCommits(cluster);
     }
 
     CommitFlow flow() {
         return flow;
     }
+
+    Fences fences() {
+ return fences;
+}
 
     private SimWorld world() {
         return cluster.world();
@@ -115,6 +122,7 @@ final class Invariants {
     void committed(SimServer server) {
         commits++;
         flow.check();
+        fences.check();
         cluster.restores().committed(server);
         cluster.upgrades().committed(server);
         boolean leads = cluster.etcd().leader().filter(server.name()::equals).isPresent();
@@ -262,6 +270,7 @@ final class Invariants {
     /** Nothing is promised to the clients of a server that was started by hand. */
     void startedByHand(SimServer server) {
         keyless.startedByHand(server);
+ fences.startedByHand(server);
     }
 
     private void mustBeOriginal(SimServer server) {
@@ -406,6 +415,7 @@ final class Invariants {
 
     /** A member takes the free key, at the store. */
     void acquired(String name) {
+ fences.acquired(name);
         SimNode winner = cluster.node(name);
         if (winner != null && cluster.restores().acquiredWithoutElection(winner)) {
             return;
@@ -585,6 +595,7 @@ final class Invariants {
                 + " of them acknowledged by standbys, "
                 + promotions
                 + " promotions, "
+ + fences.count() + " fast failovers, "
                 + switchovers
                 + " switchovers, "
                 + lostCommits

@@ -26,7 +26,7 @@ final class Observation {
     static LocalServer of(SimNode node, boolean answers) {
         SimServer server = node.server();
         Optional<Answer> answer =
-                answers && server.runs(Phase.RUNNING) && !server.hangs()
+                answers && server.runs(Phase.RUNNING) && !server.hangs() && !server.held()
                         ? Optional.of(answer(node, server))
                         : Optional.empty();
         return new LocalServer(

@@ -45,7 +45,7 @@ final class Rejoining {
                         && node.parts().network().openBothWays(node.name(), source.name())
                         && !source.node().machine().frozen()
                         && source.runs(Phase.RUNNING)
-                        && !source.hangs();
+                        && !source.hangs() && !source.held();
         return reachable ? Optional.ofNullable(source) : Optional.empty();
     }
 

@@ -117,7 +117,7 @@ final class Replication {
                 network.openBothWays(standby.name(), source.name())
                         && !source.node().machine().frozen()
                         && !source.node().machine().down()
-                        && !source.hangs();
+                        && !source.hangs() && !source.held();
         if (connectedTo == null) {
             feedFromArchive();
             if (reachable && world.now() >= retryAt) {

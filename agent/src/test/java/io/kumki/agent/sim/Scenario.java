@@ -77,6 +77,7 @@ record Scenario(
                                 SimFaults.Kind.BUSY,
                                 SimFaults.Kind.RELOAD_LATE,
                                 SimFaults.Kind.KEY_FREED,
+ SimFaults.Kind.BEATS_LOST,
                                 SimFaults.Kind.SITE_FAILS,
                                 SimFaults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
@@ -239,9 +240,8 @@ record Scenario(
         settings.put("synchronous_mode", seed % 2 == 0 ? (Object) true : "quorum");
         settings.put("synchronous_mode_strict", seed % 3 == 0);
         settings.put("synchronous_node_count", seed % 5 == 0 ? 2 : 1);
-        if (seed % 4 == 1) {
-            settings.put("failsafe_mode", true);
-        }
+        settings.put("failsafe_mode", seed % 7 < 4);
+        settings.put("fast_failover", seed % 11 > 2);
         SortedMap<SimFaults.Kind, Double> fewer = new TreeMap<>(weights);
         fewer.put(SimFaults.Kind.FAILOVER, 0.0);
         if (seed % 7 == 0) {
@@ -285,9 +285,9 @@ record Scenario(
                 new TreeMap<>(Map.of(SimFaults.Kind.STANDBY_SILENT, 1.0)));
     }
 
-    /** The same with {@code fast_failover}, and the leader key is also freed at random. */
+    /** The same with fast failovers. The leader key is also freed at random, and beats are lost. */
     Scenario withFastFailover(String synchronousMode, long seed) {
-        Scenario base = withSync(seed).withMore(SimFaults.Kind.KEY_FREED);
+        Scenario base = withSync(seed).withMore(SimFaults.Kind.KEY_FREED).withMore(SimFaults.Kind.BEATS_LOST).withMore(SimFaults.Kind.ISOLATED);
         Map<String, Object> more = new LinkedHashMap<>(base.dynamic);
         more.put("synchronous_mode", synchronousMode);
         more.put("fast_failover", true);
@@ -373,6 +373,7 @@ record Scenario(
                                 List.of(10, 2, 4),
                                 List.of(8, 1, 3)));
         dynamic.put("synchronous_mode", false);
+        dynamic.put("failsafe_mode", false);
         dynamic.put("ttl", times.get(0));
         dynamic.put("loop_wait", times.get(1));
         dynamic.put("retry_timeout", times.get(2));

@@ -38,7 +38,7 @@ final class SimCommits {
     /** Something streamed, or the setting changed: who waits for enough lets the client go on. */
     void confirm() {
         SimServer server = node.server();
-        if (life != server.life() || !server.primary()) {
+        if (life != server.life() || !server.primary() || server.held()) {
             return;
         }
         while (!waiting.isEmpty() && confirmed(waiting.getFirst())) {

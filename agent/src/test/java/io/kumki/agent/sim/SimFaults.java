@@ -98,7 +98,9 @@ final class SimFaults {
         /** See {@link BusyServers}. Each checkpoint after a promotion is slow too. */
         BUSY,
         /** See {@link LateReloads}. */
-        RELOAD_LATE
+        RELOAD_LATE,
+        /** A firewall drops only the guards' packets. With this fault, the clocks drift by up to 1.8 %. */
+        BEATS_LOST
     }
 
     private final Cluster cluster;
@@ -352,6 +354,7 @@ final class SimFaults {
             case RESTORE_CANCELLED -> RestoreOperator.cancel(cluster.etcd());
             case UPGRADE_CANCELLED, ROLLING_CANCELLED -> ProcedureOperator.cancel(cluster);
             case KEY_FREED -> cluster.leader().ifPresent(this::freeKeyOf);
+            case BEATS_LOST -> cure(500, 40_000, cluster.network().dropBeatsTo(node.name()));
             case STORE_EMPTIED -> emptyStore();
             case BUSY -> busy.begin().ifPresent(end -> cure(50_000, 70_000, end));
             case RELOAD_LATE -> reloads.begin().ifPresent(end -> cure(60_000, 80_000, end));

@@ -1,5 +1,7 @@
 package io.kumki.agent.sim;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -16,6 +18,7 @@ final class SimNetwork {
     private final Chance chance;
     private final Map<Link, Integer> cuts = new LinkedHashMap<>();
     private final Map<Link, Long> changed = new LinkedHashMap<>();
+    private final List<String> firewalls = new ArrayList<>();
     private double loss;
     private double late;
     private long lastDisturbed = Long.MIN_VALUE / 2;
@@ -63,6 +66,16 @@ final class SimNetwork {
         late = lateProbability;
         lastDisturbed = world.now();
         world.trace(() -> "network loses " + loss + ", delays " + late);
+    }
+
+    /** Only the guards' packets to this machine are dropped. Returns what ends that. */
+    Runnable dropBeatsTo(String name) {
+        firewalls.add(name);
+        return () -> firewalls.remove(name);
+    }
+
+    boolean dropsBeatsTo(String name) {
+        return firewalls.contains(name);
     }
 
     boolean disturbed() {

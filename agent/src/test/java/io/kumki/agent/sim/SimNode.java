@@ -37,6 +37,7 @@ final class SimNode {
     private final SimShelf shelf = new SimShelf(this);
     private final SimUpgrade upgrade = new SimUpgrade(this);
     private final SimWatchdog watchdog = new SimWatchdog(this);
+    private SimShortLease shortLease;
     private @Nullable Agent agent;
     private long steadySince;
     private boolean switchedOff;
@@ -93,9 +94,10 @@ final class SimNode {
         this.name = name;
         this.world = parts.world();
         this.parts = parts;
+        double drift = parts.scenario().has(SimFaults.Kind.BEATS_LOST) ? 0.009 : 0.002;
         this.rate =
                 new SimClock.Rate(
-                        (long) chance.between(-1e15, 1e15), 1e9 * chance.between(0.998, 1.002));
+                        (long) chance.between(-1e15, 1e15), 1e9 * chance.between(1 - drift, 1 + drift));
         this.server = new SimServer(world, this);
         this.replication =
                 new Replication(
@@ -107,6 +109,7 @@ final class SimNode {
         this.guard = new SimLeaseGuard(this);
         this.pgChance = chance.fork();
         this.storeChance = chance.fork();
+        this.shortLease = new SimShortLease(this, storeChance.fork());
     }
 
     private final Chance pgChance;
@@ -202,6 +205,10 @@ final class SimNode {
     SimLeaseGuard guard() {
         return guard;
     }
+
+    SimShortLease shortLease() {
+ return shortLease;
+}
 
     SimClock.Rate rate() {
         return rate;
@@ -359,17 +366,18 @@ final class SimNode {
         world.after(0, fresh, loop::start);
     }
 
-    /** The lease guard of the simulation needs no telling. */
+    /** Only the short lease needs orders. {@link SimLeaseGuard} learns its deadline from the store. */
     private Guard guardOf(SimClock clock) {
+        Guard process = parts.scenario().unfenced() || onRealStore ? Guard.NONE : shortLease;
         return watchdog.installed()
                 ? new Guards(
-                        Guard.NONE,
+process,
                         new Watchdog(
                                 watchdog.settings(),
                                 _ -> Optional.of(watchdog),
                                 clock::nanos,
                                 clock::schedule))
-                : Guard.NONE;
+: process;
     }
 
     private boolean reportsLeadership(long nowNanos) {
@@ -525,6 +533,7 @@ final class SimNode {
         machine.frozen = false;
         steadySince = world.now();
         guard.look();
+        shortLease.holdIfDue();
         List<SimWorld.Event> waiting = List.copyOf(machine.deferred);
         machine.deferred.clear();
         world.release(waiting);
@@ -549,6 +558,8 @@ final class SimNode {
         watchdog.off();
         toldRole = "";
         leaseNotes.write(List.of());
+        shortLease.lose();
+        shortLease = new SimShortLease(this, storeChance.fork());
         machine.down = true;
         steadySince = world.now();
     }

@@ -91,7 +91,7 @@ final class SimPeers implements Peers {
     public Runnable watchMachine(Member member, Consumer<Pulse> listener) {
         SimNode other = node.parts().cluster().node(member.name().value());
         return other == null
-                        || !node.parts().scenario().has(SimFaults.Kind.KEY_FREED)
+                        || !node.parts().scenario().settings().fastFailover()
                                 && !node.parts().scenario().has(SimFaults.Kind.MACHINE_SICK)
                                 && !node.parts().scenario().has(SimFaults.Kind.BUSY)
                                 && !node.parts().scenario().has(SimFaults.Kind.SITE_FAILS)
@@ -163,7 +163,8 @@ final class SimPeers implements Peers {
         NodeSnapshot.Condition condition = snapshot.condition();
         return told.withImpaired(condition.impaired())
                 .withForeignTimeline(condition.foreignTimeline())
-                .withSilentLeader(condition.silentLeader())
+                .withSilentLeader(condition.silentLeader().map(NodeSnapshot.SilentLeader::name))
+.withLapsedRevision(condition.silentLeader().map(NodeSnapshot.SilentLeader::lapsedRevision).orElse(0L))
                 .withWalWriter(condition.walWriter())
                 .withUnable(condition.unable());
     }
@@ -186,6 +187,7 @@ final class SimPeers implements Peers {
                             Optional.empty(),
                             false,
                             Optional.empty(),
+ 0,
                             Optional.empty(),
                             Lsn.ZERO);
             case NodeSnapshot.Wal.Standby standby ->
@@ -207,6 +209,7 @@ final class SimPeers implements Peers {
                                             Optional.empty(),
                                             false,
                                             Optional.empty(),
+ 0,
                                             Optional.empty(),
                                             standby.received()
                                                     .orElse(Lsn.ZERO)

@@ -53,6 +53,7 @@ final class SimPostgres implements PostgresServer {
     private int clearTimeline;
     private boolean settingsWritten;
     private Optional<DamagedWal> damage = Optional.empty();
+    private boolean held;
 
     SimPostgres(SimNode node, SimNode.Agent agent, Chance chance) {
         this.node = node;
@@ -121,12 +122,18 @@ final class SimPostgres implements PostgresServer {
                 silent ? chance.millis(1_500, 4_000) : chance.millis(0, 3),
                 agent,
                 () -> {
-                    LocalServer seen = withDamage(Observation.of(node, !silent));
+                    LocalServer found = withDamage(Observation.of(node, !silent));
+ LocalServer seen = held && found.silent() ? found.refusing() : found;
                     node.shelf().look();
                     node.upgrade().look();
                     world.after(chance.millis(0, 2), agent, () -> promise.complete(seen));
                 });
         return promise.future();
+    }
+
+    @Override
+    public void isHeld(boolean now) {
+        held = now;
     }
 
     private LocalServer withDamage(LocalServer seen) {
@@ -372,6 +379,10 @@ final class SimPostgres implements PostgresServer {
             return;
         }
         if (server.hangs() || server.sickness().diskHangs()) {
+            return;
+        }
+        if (server.held()) {
+            server.later(0, () -> stopCleanly(planned, shutDown));
             return;
         }
         boolean wasUp = server.runs(Phase.RUNNING);

@@ -259,7 +259,13 @@ final class SimServer {
                 && !closed
                 && !node.machine().frozen()
                 && !sickness.stalls()
-                && !hangs();
+                && !hangs()
+                && !held();
+    }
+
+    /** The lease guard has suspended its processes. */
+    boolean held() {
+        return node.shortLease().holds();
     }
 
     boolean runningStandby() {
@@ -295,14 +301,16 @@ final class SimServer {
         changeListeners.clear();
     }
 
-    /** Goes on in the same life only, and only while the machine runs. */
+    /** Goes on in the same life only, and only while the machine runs and nothing holds the server. */
     void later(long delay, Runnable action) {
         int then = life;
         world.after(
                 delay,
                 node.machine(),
                 () -> {
-                    if (life == then) {
+                    if (life == then && held()) {
+                        later(50 * SimWorld.MILLI, action);
+                    } else if (life == then) {
                         action.run();
                     }
                 });

@@ -299,7 +299,10 @@ final class SimStore implements ClusterStore {
                                 && BAR_FREEING.stream()
                                         .flatMap(key -> etcd.entry(key).stream())
                                         .noneMatch(entry -> entry.modRevision() > seen.revision()),
-                etcd::freeLeader);
+() -> {
+node.parts().cluster().invariants().fences().freesKeyOf(held.holder().value());
+return etcd.freeLeader();
+});
     }
 
     @Override

@@ -53,8 +53,7 @@ class ClusterCommandsTest {
                 new TreeMap<>(),
                 Optional.empty(),
                 pause,
-                false,
-                false);
+                Optional.empty(), 0);
     }
 
     @Test

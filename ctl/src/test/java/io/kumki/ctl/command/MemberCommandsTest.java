@@ -56,8 +56,7 @@ class MemberCommandsTest {
                 new TreeMap<>(),
                 restart,
                 false,
-                false,
-                false);
+                Optional.empty(), 0);
     }
 
     private static Optional<ScheduledRestart> atNewYear() {

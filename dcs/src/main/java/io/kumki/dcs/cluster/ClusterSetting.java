@@ -57,9 +57,9 @@ public enum ClusterSetting {
     FAILSAFE_MODE(
             new Flag(),
             new Validation.None(),
-            "the primary [continues without etcd](../options/failsafe.md) while all members answer"),
+            "the primary [continues without etcd](../options/failsafe.md) while all members answer. The leader writes `true` if the key is absent"),
     FAST_FAILOVER(
-            new Flag(),
+            new Flag(true),
             new Validation.None(),
             "in a synchronous mode, the standbys [replace a dead machine](../options/fast-failover.md) without waiting for its lease"),
     PAUSE(
@@ -208,7 +208,7 @@ public enum ClusterSetting {
     }
 
     /** Empty if the key is absent. */
-    Optional<Boolean> writtenFlag(Map<String, ? extends @Nullable Object> config) {
+    public Optional<Boolean> writtenFlag(Map<String, ? extends @Nullable Object> config) {
         return Optional.ofNullable(config.get(key)).map(_ -> flag(config));
     }
 

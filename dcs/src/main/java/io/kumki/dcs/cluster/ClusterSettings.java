@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *     primary_stall_timeout} is there, even as 0
  * @param primaryStopTimeout limit for stopping a primary in synchronous mode; zero: none
  * @param checkTimeline refuse candidates on an older timeline
+ * @param fastFailover never true outside the synchronous modes
  * @param manageSynchronizedStandbySlots empty if the key is absent
  * @param standbyCluster the remote this cluster follows as a whole
  * @param memberSlotsTtl how long the slot of an absent member is kept; zero: not at all
@@ -152,6 +153,10 @@ public record ClusterSettings(
         Optional<StandbyCluster> standbyCluster =
                 StandbySection.read(values.get(StandbySection.KEY));
         boolean strict = ClusterSetting.SYNCHRONOUS_MODE_STRICT.flag(values);
+        SynchronousMode mode =
+                standbyCluster.isPresent()
+                        ? SynchronousMode.OFF
+                        : (SynchronousMode) ClusterSetting.SYNCHRONOUS_MODE.read(values);
         return new ClusterSettings(
                 Timing.of(values),
                 ClusterSetting.MAXIMUM_LAG_ON_FAILOVER.number(values),
@@ -166,11 +171,9 @@ public record ClusterSettings(
                 ClusterSetting.PRIMARY_STOP_TIMEOUT.duration(values),
                 ClusterSetting.CHECK_TIMELINE.flag(values),
                 ClusterSetting.FAILSAFE_MODE.flag(values),
-                ClusterSetting.FAST_FAILOVER.flag(values),
+                mode != SynchronousMode.OFF && ClusterSetting.FAST_FAILOVER.flag(values),
                 ClusterSetting.PAUSE.flag(values),
-                standbyCluster.isPresent()
-                        ? SynchronousMode.OFF
-                        : (SynchronousMode) ClusterSetting.SYNCHRONOUS_MODE.read(values),
+                mode,
                 strict,
                 Math.max(ClusterSetting.SYNCHRONOUS_NODE_COUNT.count(values), strict ? 1 : 0),
                 ClusterSetting.MANAGE_SYNCHRONIZED_STANDBY_SLOTS.writtenFlag(values),

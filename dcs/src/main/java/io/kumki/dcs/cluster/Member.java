@@ -97,10 +97,11 @@ public record Member(
      *     timeline, so pg_rewind can't use it
      * @param pendingRestart parameters that wait for a restart. Empty if none does
      * @param pause whether this member has entered maintenance mode
-     * @param fastFailover whether this member supports {@code fast_failover}, and has read that it
-     *     is on
-     * @param fastFailoverAlone whether, as the leader, it is also prepared for a standby that frees
-     *     its key alone. Release 0.4 isn't
+     * @param guard present if this member supports {@code fast_failover}, and has read that it is
+     *     on
+     * @param seenRevision in failsafe mode, etcd's revision at the agent's first read; otherwise 0.
+     *     The leader publishes the highest of all members, and so shows that it has reached etcd
+     *     since they started
      */
     public record Status(
             ServerState state,
@@ -111,8 +112,8 @@ public record Member(
             SortedMap<String, ParameterChange> pendingRestart,
             Optional<ScheduledRestart> scheduledRestart,
             boolean pause,
-            boolean fastFailover,
-            boolean fastFailoverAlone) {
+            Optional<GuardStatus> guard,
+            long seenRevision) {
 
         public static final Status NONE = of(ServerState.NONE, ServerRole.NONE, "");
 
@@ -139,8 +140,8 @@ public record Member(
                     new TreeMap<>(),
                     Optional.empty(),
                     false,
-                    false,
-                    false);
+                    Optional.empty(),
+                    0);
         }
     }
 
@@ -165,7 +166,12 @@ public record Member(
 
     /** Patroni reports no volumes. Neither does an agent before its first look at them. */
     public boolean runsKumki() {
-        return status.fastFailover() || volumes.known();
+        return status.guard().isPresent() || volumes.known();
+    }
+
+    /** See {@link GuardStatus#key}. */
+    public Optional<String> guardKey() {
+        return status.guard().flatMap(GuardStatus::key);
     }
 
     public boolean streams() {

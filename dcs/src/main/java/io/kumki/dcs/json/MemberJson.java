@@ -1,5 +1,6 @@
 package io.kumki.dcs.json;
 
+import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.Member.Addresses;
@@ -68,11 +69,9 @@ public final class MemberJson {
         if (status.pause()) {
             fields.put("pause", true);
         }
-        if (status.fastFailover()) {
-            fields.put("fast_failover", true);
-        }
-        if (status.fastFailoverAlone()) {
-            fields.put("fast_failover_alone", true);
+        status.guard().ifPresent(guard -> fields.put("guard", guardTree(guard)));
+        if (status.seenRevision() != 0) {
+            fields.put("seen_revision", status.seenRevision());
         }
         if (member.volumes().known()) {
             fields.put("volumes", volumesTree(member.volumes()));
@@ -130,16 +129,16 @@ public final class MemberJson {
                             fields.site("site"),
                             fields.text("unfit"),
                             fields.text(NoReaders.FIELD).flatMap(NoReaders::parse),
-                            divergedWal(fields));
+                            texts(fields, "diverged_wal"));
             return new Parsed<>(member, fields.problems());
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(nameOnly, notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
     }
 
-    private static List<String> divergedWal(JsonFields fields) {
-        return fields.object().get("diverged_wal") instanceof List<?> sentences
-                ? sentences.stream()
+    private static List<String> texts(JsonFields fields, String name) {
+        return fields.object().get(name) instanceof List<?> values
+                ? values.stream()
                         .filter(String.class::isInstance)
                         .map(String.class::cast)
                         .toList()
@@ -168,8 +167,28 @@ public final class MemberJson {
                 fields.map("scheduled_restart")
                         .flatMap(restart -> restart(new JsonFields(restart, fields.problems()))),
                 fields.isTrue("pause"),
-                fields.isTrue("fast_failover"),
-                fields.isTrue("fast_failover_alone"));
+                fields.map("guard").map(map -> guard(new JsonFields(map, fields.problems()))),
+                fields.integer("seen_revision").orElse(0));
+    }
+
+    private static Map<String, @Nullable Object> guardTree(GuardStatus guard) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        guard.key().ifPresent(key -> fields.put("key", key));
+        if (!guard.unanswered().isEmpty()) {
+            fields.put("unanswered", guard.unanswered().stream().map(MemberName::value).toList());
+        }
+        guard.silentLeader().ifPresent(name -> fields.put("silent_leader", name.value()));
+        return fields;
+    }
+
+    private static GuardStatus guard(JsonFields fields) {
+        return new GuardStatus(
+                fields.text("key"),
+                texts(fields, "unanswered").stream()
+                        .filter(name -> !name.isEmpty())
+                        .map(MemberName::new)
+                        .toList(),
+                fields.text("silent_leader").filter(name -> !name.isEmpty()).map(MemberName::new));
     }
 
     private static WalProgress progress(JsonFields fields) {

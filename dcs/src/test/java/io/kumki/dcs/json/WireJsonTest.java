@@ -114,8 +114,7 @@ class WireJsonTest {
                                                         true,
                                                         WaitLimit.DEFAULT))),
                                 true,
-                                false,
-                                false),
+                                Optional.empty(), 0),
                         new WalProgress(
                                 Optional.of(new Lsn(67108864)),
                                 Optional.empty(),

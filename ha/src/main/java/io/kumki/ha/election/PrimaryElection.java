@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The leader key is free, and the local server is a primary: it takes the key or stops. */
-final class PrimaryElection {
+public final class PrimaryElection {
 
     private PrimaryElection() {}
 
@@ -49,6 +49,20 @@ final class PrimaryElection {
         if (stale.isPresent() && !Requests.askedForByHand(s)) {
             return fence(s, "election.stale-primary-stops", stale.get());
         }
+        return takesKeyBack(s, primary.timeline());
+    }
+
+    /**
+     * A primary that its guard holds can't be asked for its timeline. But a successor writes the
+     * sync key before its promotion, so that key shows whether there is one.
+     */
+    public static Decision whileHeld(Situation s) {
+        return s.cluster().sync().leader().equals(Optional.of(s.me()))
+                ? takesKeyBack(s, s.cluster().history().clusterTimeline())
+                : fence(s, "election.primary-not-synchronous", SyncTakeover.whyItMayLack(s));
+    }
+
+    private static Decision takesKeyBack(Situation s, int timeline) {
         boolean onlyMarked = RollbackMark.is(s.cluster().sync()) && s.leadsByClock();
         if (!onlyMarked && !SyncTakeover.hasEveryCommit(s)) {
             return fence(s, "election.primary-not-synchronous", SyncTakeover.whyItMayLack(s));
@@ -64,7 +78,7 @@ final class PrimaryElection {
         for (Map.Entry<MemberName, PeerAnswer> answer : answers(s).entrySet()) {
             if (answer.getValue() instanceof PeerAnswer.Reached reached
                     && (reached.primary()
-                            || reached.timeline() > primary.timeline()
+                            || reached.timeline() > timeline
                                     && reached.foreignTimeline().isEmpty())) {
                 return fence(
                         s,

@@ -1,5 +1,8 @@
 package io.kumki.ha.fencing;
 
+import io.kumki.ha.history.CleanRelease;
+import io.kumki.dcs.cluster.Member;
+import io.kumki.ha.model.LifecycleMemory;
 import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
@@ -74,7 +77,7 @@ public final class FailsafeRules {
     private static boolean applies(Situation s) {
         return s.settings().failsafeMode()
                 && s.onlyStoreSilent()
-                && s.server().primary()
+                && (s.server().primary() || s.machines().cutOff() && s.memory().lifecycle().wasPrimary())
                 && s.memory().leader().stepDown().isEmpty()
                 && s.cluster().failsafe().filter(map -> map.containsKey(s.me())).isPresent();
     }
@@ -101,9 +104,14 @@ public final class FailsafeRules {
         return String.join(", ", members.keySet().stream().map(MemberName::value).toList());
     }
 
-    /** The members that may be promoted from now on: all with a REST address, and this leader. */
+    /**
+     * The members that may be promoted from now on: all with a REST address, and this leader. A
+     * synchronous standby stays while it is absent, because it may return to a dead leader.
+     */
     public static SortedMap<MemberName, String> members(Situation s) {
-        SortedMap<MemberName, String> members = new TreeMap<>();
+        SortedMap<MemberName, String> members =
+                new TreeMap<>(s.cluster().failsafe().orElse(new TreeMap<>()));
+        members.keySet().removeIf(name -> !s.cluster().sync().namesStandby(name));
         s.cluster()
                 .members()
                 .values()
@@ -135,7 +143,8 @@ public final class FailsafeRules {
                 !s.settings().failsafeMode()
                         || map.isEmpty()
                         || s.peers().isEmpty()
-                        || noOtherLeads(s, map);
+                        || noOtherLeads(s, map)
+                        || lastLeaderIsDown(s, listedAs);
         if (settled) {
             return Optional.empty();
         }
@@ -143,13 +152,13 @@ public final class FailsafeRules {
             return Optional.of(
                     Decision.of(
                                     "election.not-in-failsafe",
-                                    "failsafe_mode is on and the key \"failsafe\" doesn't name this member: a leader may continue without asking it",
+                                    "failsafe_mode is on and the key \"failsafe\" doesn't name this member: a leader may continue without asking it. If that leader is off for good, see docs/options/failsafe.md",
                                     s.memory())
                             .after(RETRY));
         }
         Duration runs = s.since(s.memory().lifecycle().begunNanos().orElse(s.nowNanos()));
         Duration ttl = s.settings().timing().ttl();
-        if (runs.compareTo(ttl) >= 0) {
+        if (!mayHavePromised(s)) {
             return Optional.empty();
         }
         return Optional.of(
@@ -161,6 +170,61 @@ public final class FailsafeRules {
                                         + " ms",
                                 s.memory())
                         .after(RETRY));
+    }
+
+    /**
+     * Whether etcd names the only member that could be running as a primary, and it isn't one. A
+     * successor removes the clean stop and writes the sync key before it takes writes.
+     */
+    private static boolean lastLeaderIsDown(Situation s, MemberName me) {
+        if (!s.vacant() || s.memory().history().storeTrust().doubt().isPresent()) {
+            return false;
+        }
+        return CleanRelease.leader(s).isPresent()
+                || s.cluster()
+                        .sync()
+                        .leader()
+                        .filter(last -> last.equals(me) || isNoPrimary(s.peers().orElseThrow().get(last)))
+                        .isPresent();
+    }
+
+    /**
+     * Whether a leader may still rely on a promise of the agent before this one. It doesn't once
+     * it has reached etcd since this agent's start.
+     */
+    public static boolean mayHavePromised(Situation s) {
+        LifecycleMemory known = s.memory().lifecycle();
+        Duration runs = s.since(known.begunNanos().orElse(s.nowNanos()));
+        return !known.leaderReachedEtcd() && runs.compareTo(s.settings().timing().ttl()) < 0;
+    }
+
+    /** Notes etcd's revision at this agent's start, and whether a leader has read it. */
+    public static LifecycleMemory observe(Situation s, LifecycleMemory known) {
+        if (s.etcdSilent()) {
+            return known;
+        }
+        // a restore of etcd makes the revisions smaller
+        long revision = s.cluster().revision();
+        long first = known.firstRevision() == 0 ? revision : Math.min(known.firstRevision(), revision);
+        boolean read =
+                s.cluster()
+                        .leaderMember()
+                        .map(leader -> leader.status().seenRevision())
+                        .filter(seen -> seen >= first && seen < revision)
+                        .isPresent();
+        return known.withFirstRevision(first).withLeaderReachedEtcd(known.leaderReachedEtcd() || read);
+    }
+
+    /** See {@link Member.Status#seenRevision}. */
+    public static long seenRevision(Situation s) {
+        long own = s.memory().lifecycle().firstRevision();
+        if (!s.settings().failsafeMode()) {
+            return 0;
+        }
+        return s.cluster().members().values().stream()
+                .mapToLong(member -> member.status().seenRevision())
+                .filter(seen -> s.iHoldKey() && seen < s.cluster().revision())
+                .reduce(own, Math::max);
     }
 
     /** Whether failsafe mode keeps another member from the key, so that this one needn't defer. */

@@ -1,5 +1,6 @@
 package io.kumki.ha.leader;
 
+import io.kumki.ha.model.ShortLease;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.FastFailover;
@@ -25,9 +26,6 @@ public final class Estimates {
     /** An election and a promotion, without the replay. */
     private static final Duration HAND_OVER = Duration.ofMillis(1_500);
 
-    /** The standbys confirm a machine's silence within this time. */
-    private static final Duration SILENCE = Duration.ofSeconds(2);
-
     private Estimates() {}
 
     /** A restart in place. */
@@ -52,7 +50,7 @@ public final class Estimates {
     public static Optional<Duration> failover(Situation s) {
         Duration notice =
                 FastFailover.applies(s.cluster(), s.settings())
-                        ? SILENCE
+                        ? ShortLease.OVER_AFTER
                         : s.settings().timing().ttl();
         return replayOfSuccessor(s).map(replay -> notice.plus(handOver(replay)));
     }

@@ -17,7 +17,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * With {@code fast_failover}, a crashed primary hands over if that is quicker than its recovery
+ * Unless {@code fast_failover} is off, a crashed primary hands over if that is quicker than its recovery
  * (ADR 4).
  */
 public final class SlowRecovery {
@@ -37,7 +37,7 @@ public final class SlowRecovery {
     public static boolean applies(Situation s) {
         Self.RejoinPolicy rejoin = s.self().rejoin();
         return s.iHoldKey()
-                && FastFailover.applies(s.cluster(), s.settings())
+                && FastFailover.mayHandOver(s.cluster(), s.settings())
                 && !s.self().citus()
                 && (rejoin.canRewind() || rejoin.cloneWhenDiverged());
     }

@@ -1,5 +1,6 @@
 package io.kumki.ha.leader;
 
+import java.util.OptionalLong;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.Durations;
 import io.kumki.ha.keys.OtherMembers;
@@ -31,7 +32,7 @@ public final class Stalls {
 
     /** The stall of the server that this member leads with. Of two, the older one counts. */
     public static Optional<Stall> of(Situation s) {
-        if (!s.server().running() || s.server().standby()) {
+        if (!s.server().running() || s.server().standby() || s.machines().cutOff()) {
             return Optional.empty();
         }
         Optional<Stall> silence = silence(s);
@@ -42,7 +43,16 @@ public final class Stalls {
                         silence.isEmpty()
                                 || seen.blocksWrites()
                                         && seen.age().compareTo(silence.get().age()) > 0)
-                .or(() -> silence);
+                .or(() -> silence)
+                .map(stall -> withoutHold(s, stall));
+    }
+
+    /** The time for which the lease guard held the server says nothing about its health. */
+    private static Stall withoutHold(Situation s, Stall stall) {
+        OptionalLong resumed = s.machines().shortLease().holdChangedNanos();
+        return resumed.isEmpty()
+                ? stall
+                : new Stall(stall.cause(), stall.text(), Durations.shorter(stall.age(), s.since(resumed.getAsLong())));
     }
 
     /** The time of a start doesn't count, because it has its own limit. */
@@ -66,9 +76,7 @@ public final class Stalls {
     /** How long this member keeps the leadership, although another one could take over. */
     public static Duration limit(Situation s, Stall.Cause cause) {
         Duration ofStart = Durations.longer(s.settings().primaryStartTimeout(), SHORT_LIMIT);
-        boolean fast =
-                s.settings().fastFailover()
-                        && s.synchronousMode() != ClusterSettings.SynchronousMode.OFF;
+        boolean fast = s.settings().fastFailover();
         Duration set =
                 fast
                         ? s.settings().primaryStallTimeout()

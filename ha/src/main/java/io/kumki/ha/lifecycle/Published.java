@@ -1,5 +1,8 @@
 package io.kumki.ha.lifecycle;
 
+import io.kumki.ha.standby.FastFailoverRules;
+import io.kumki.ha.fencing.ShortLeaseRules;
+import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ReplicationState;
@@ -169,8 +172,8 @@ public final class Published {
                         s.server().pendingRestart(),
                         scheduledRestart,
                         s.paused(),
-                        s.settings().fastFailover(),
-                        s.settings().fastFailover());
+                        ShortLeaseRules.status(s, FastFailoverRules.complaint(s)),
+                        FailsafeRules.seenRevision(s));
         return new Member(
                 s.me(),
                 s.self().addresses(),

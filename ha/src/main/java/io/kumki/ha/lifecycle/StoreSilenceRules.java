@@ -93,15 +93,16 @@ public final class StoreSilenceRules {
                             s.memory())
                     .after(Durations.shorter(untilStop, RETRY));
         }
-        if (s.ongoing().isPresent()) {
+        if (s.ongoing().isPresent() || s.machines().cutOff()) {
             return Decision.of(
                             "leader.stops-before-lease-ends",
                             s.silence()
                                     + ", "
                                     + left.toMillis()
                                     + " ms of lease left, "
-                                    + s.ongoing().get().operation().title()
-                                    + " runs",
+                                    + s.ongoing()
+                                            .map(work -> work.operation().title() + " runs")
+                                            .orElse("the lease guard holds the server"),
                             s.memory().withoutStepDown(),
                             new Action.Fence())
                     .atOnce();

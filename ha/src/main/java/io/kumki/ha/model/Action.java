@@ -53,6 +53,9 @@ public sealed interface Action {
     /** Deletes the leader key of a member whose machine is silent. */
     record FreeLeaderKey(Leadership.Held held) implements Action {}
 
+    /** Lets the lease guard refuse all beats for this revision and earlier ones. */
+    record EndGrants(long revision) implements Action {}
+
     record BeginBootstrap() implements Action {}
 
     record CancelBootstrap() implements Action {}

@@ -22,8 +22,10 @@ public record FastFailoverMemory(
     /**
      * @param quietAtNanos from then on the stream counts as dead, unless it has passed {@code
      *     received}
+     * @param trustedAtNanos from then on, this member's own loss of the network can't be the cause
+     * @param othersSilent how many other machines are silent too
      */
-    public record Silence(Lsn received, long quietAtNanos) {}
+    public record Silence(Lsn received, long quietAtNanos, long trustedAtNanos, int othersSilent) {}
 
     /**
      * @param timeline of the primary that lost the key

@@ -10,6 +10,8 @@ import java.util.OptionalLong;
  * @param bootstrap the progress of this member's bootstrap
  * @param wasPrimary whether the server, when it last answered, was a primary
  * @param begunNanos first turn of this agent: what it promised before isn't remembered
+ * @param firstRevision etcd's revision at this agent's first read; 0 before that
+ * @param leaderReachedEtcd whether a leader has renewed its lease since that read
  * @param failedWork the last operation on the server, if it failed
  */
 @RecordBuilder
@@ -17,12 +19,14 @@ public record LifecycleMemory(
         BootstrapStage bootstrap,
         boolean wasPrimary,
         OptionalLong begunNanos,
+ long firstRevision,
+ boolean leaderReachedEtcd,
         Optional<FailedWork> failedWork)
         implements LifecycleMemoryBuilder.With {
 
     static final LifecycleMemory FRESH =
             new LifecycleMemory(
-                    new BootstrapStage.None(), false, OptionalLong.empty(), Optional.empty());
+                    new BootstrapStage.None(), false, OptionalLong.empty(), 0, false, Optional.empty());
 
     /** The last operation on the server, if it failed. */
     public enum FailedWork {

@@ -29,6 +29,7 @@ public sealed interface PeerAnswer {
      * @param unable why other members shouldn't defer to it, even if it has more WAL
      * @param confirmsCommits its vote isn't final; see {@code FinalVotes}
      * @param silentLeader the leader's name, if this member finds its machine silent
+     * @param lapsedRevision up to this revision, its grants of the short lease have run out for good
      * @param walWriter the leader that wrote its WAL on that timeline, if it has seen that
      * @param replayedLsn up to here its WAL is known to be intact
      */
@@ -47,6 +48,7 @@ public sealed interface PeerAnswer {
             Optional<String> unable,
             boolean confirmsCommits,
             Optional<String> silentLeader,
+ long lapsedRevision,
             Optional<String> walWriter,
             Lsn replayedLsn)
             implements PeerAnswer, PeerAnswerReachedBuilder.With {

@@ -57,20 +57,22 @@ public record Situation(
      * @param provenNanos when the last refresh that extended leadership was sent. Other refreshes
      *     don't feed the watchdog
      * @param resetAtNanos when the armed watchdog resets this machine unless a renewal comes before
+     * @param keptUntilNanos up to when the members' promises in failsafe mode keep this leader
      */
     public record Lease(
             OptionalLong leaseId,
             OptionalLong sentNanos,
             OptionalLong leaderUntilNanos,
             OptionalLong provenNanos,
-            OptionalLong resetAtNanos) {
+            OptionalLong resetAtNanos,
+ OptionalLong keptUntilNanos) {
 
         public Lease(OptionalLong leaseId, OptionalLong sentNanos, OptionalLong leaderUntilNanos) {
-            this(leaseId, sentNanos, leaderUntilNanos, sentNanos, OptionalLong.empty());
+            this(leaseId, sentNanos, leaderUntilNanos, sentNanos, OptionalLong.empty(), OptionalLong.empty());
         }
 
         public Lease withResetAt(OptionalLong nanos) {
-            return new Lease(leaseId, sentNanos, leaderUntilNanos, provenNanos, nanos);
+            return new Lease(leaseId, sentNanos, leaderUntilNanos, provenNanos, nanos, keptUntilNanos);
         }
 
         /**

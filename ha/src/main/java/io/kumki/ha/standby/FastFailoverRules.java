@@ -1,5 +1,6 @@
 package io.kumki.ha.standby;
 
+import io.kumki.ha.model.ShortLease;
 import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
@@ -24,8 +25,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code fast_failover}: the standbys agree that the leader's machine is silent, and free the
- * leader key (ADR 23). A wrong suspicion costs a failover, but no synchronous commit.
+ * The standbys agree that the leader's machine is silent, wait until its guard holds the server, and
+ * free the leader key (ADR 23). A wrong suspicion costs a failover, but no synchronous commit.
  */
 public final class FastFailoverRules {
 
@@ -39,11 +40,11 @@ public final class FastFailoverRules {
 
     private static final Duration LATER = Duration.ofSeconds(1);
 
-    /**
-     * How much longer a standby waits if no other can confirm the silence. A primary that lives and
-     * reaches etcd changes the sync key meanwhile, and that makes the freeing fail.
-     */
-    public static final Duration ALONE_AFTER = Duration.ofSeconds(1);
+    /** A turn that learns of the silence later than this was cut off from etcd, or suspended. */
+    private static final Duration OWN_OUTAGE = Duration.ofMillis(4_500);
+
+    /** After an outage of the whole network, the leader's link may return this much later. */
+    private static final Duration AFTER_OWN_OUTAGE = Duration.ofSeconds(2);
 
     /** WAL from a silent machine shows that only new connections fail. */
     private static final Duration QUIET_AFTER_WAL = Duration.ofSeconds(5);
@@ -65,11 +66,41 @@ public final class FastFailoverRules {
                         instanceof LocalServer.Answer.Standby standby)) {
             return Optional.empty();
         }
-        Duration wait = known.isEmpty() ? AGAIN : QUIET_AFTER_WAL;
-        return known.filter(before -> before.received().equals(standby.receivedLsn()))
-                .or(() ->
-                        Optional.of(
-                                new Silence(standby.receivedLsn(), s.nowNanos() + wait.toNanos())));
+        int others = s.machines().silent().size() - 1;
+        long quietAt =
+                known.filter(before -> before.received().equals(standby.receivedLsn()))
+                        .map(Silence::quietAtNanos)
+                        .orElse(s.nowNanos() + (known.isEmpty() ? AGAIN : QUIET_AFTER_WAL).toNanos());
+        boolean wasCutOff =
+                s.etcdSilent()
+                        || known.map(before -> others < before.othersSilent())
+                                .orElseGet(() -> sinceGrant(s).compareTo(OWN_OUTAGE) > 0);
+        long trustedAt =
+                wasCutOff
+                        ? s.nowNanos() + AFTER_OWN_OUTAGE.toNanos()
+                        : known.map(Silence::trustedAtNanos).orElse(s.nowNanos());
+        return Optional.of(new Silence(standby.receivedLsn(), quietAt, trustedAt, others));
+    }
+
+    private static Duration sinceGrant(Situation s) {
+        return s.since(s.machines().shortLease().grantedNanos().orElse(s.nowNanos()));
+    }
+
+    /** The revision for which this member's grants have run out for good; 0 for none. */
+    public static long lapsedRevision(Situation s) {
+        long closed = s.machines().shortLease().closed();
+        return closed > 0 && sinceGrant(s).compareTo(ShortLease.OVER_AFTER) >= 0 ? closed : 0;
+    }
+
+    /**
+     * In strict mode, the silent leader that this standby reports in its member key. It must reach
+     * another standby, or a successor couldn't commit either.
+     */
+    public static Optional<MemberName> complaint(Situation s) {
+        return confirmedSilent(s)
+                .filter(_ ->
+                        s.settings().synchronousModeStrict()
+                                && s.cluster().members().size() - s.machines().silent().size() > 1);
     }
 
     /**
@@ -123,12 +154,21 @@ public final class FastFailoverRules {
         Optional<Silence> silence = s.memory().standby().fastFailover().silence();
         if (silence.isEmpty()
                 || !(s.cluster().leadership() instanceof Leadership.Held held)
-                || !mayFree(s, held)) {
+                || !takesPart(s, held)) {
             return Optional.empty();
         }
         Duration quiet = s.since(silence.get().quietAtNanos());
         if (quiet.isNegative()) {
             return Optional.of(waits(s, held, "its WAL may still arrive").after(quiet.negated()));
+        }
+        Optional<Decision> lease = endsShortLease(s, held, silence.get());
+        if (lease.isPresent() || !mayFree(s)) {
+            return lease;
+        }
+        if (s.machines().shortLease().seen() != FastFailover.revision(s.cluster())) {
+            return Optional.of(
+                    waits(s, held, "its guard hasn't promised to hold the server, so the lease decides")
+                            .after(LATER));
         }
         List<Member> standbys =
                 OtherMembers.toAsk(s, Optional.empty()).stream()
@@ -144,17 +184,46 @@ public final class FastFailoverRules {
         }
         Duration again = quiet.compareTo(NOTICED_WITHIN) < 0 ? AGAIN : LATER;
         return Optional.of(
-                objection(s, held.holder(), quiet)
+                objection(s, held.holder())
                         .map(why -> waits(s, held, why).after(again))
                         .orElseGet(() -> frees(s, held)));
     }
 
-    private static boolean mayFree(Situation s, Leadership.Held held) {
-        return FastFailover.applies(s.cluster(), s.settings())
+    /** Waits until this member's last grant has run out, and then refuses all further ones. */
+    private static Optional<Decision> endsShortLease(
+            Situation s, Leadership.Held held, Silence silence) {
+        long revision = FastFailover.revision(s.cluster());
+        if (s.machines().shortLease().grantedNanos().isEmpty()) {
+            return Optional.of(waits(s, held, "its lease guard still sends beats").after(LATER));
+        }
+        Duration left = ShortLease.OVER_AFTER.minus(sinceGrant(s));
+        if (left.isPositive()) {
+            return Optional.of(waits(s, held, "its short lease hasn't run out").after(left));
+        }
+        Duration doubt = s.since(silence.trustedAtNanos()).negated();
+        if (doubt.isPositive()) {
+            return Optional.of(waits(s, held, "this member was cut off too").after(doubt));
+        }
+        return lapsedRevision(s) >= revision
+                ? Optional.empty()
+                : Optional.of(
+                        Decision.of(
+                                        "follower.ends-short-lease",
+                                        isSilent(held) + ", and its short lease has run out",
+                                        s.memory(),
+                                        new Action.EndGrants(revision))
+                                .after(AGAIN));
+    }
+
+    private static boolean takesPart(Situation s, Leadership.Held held) {
+        return FastFailover.isPrepared(s.cluster(), s.settings())
                 && !held.isByFailsafeCall()
                 && s.cluster().sync().leader().equals(Optional.of(held.holder()))
-                && s.cluster().sync().namesStandby(s.me())
-                && !s.self().tags().nofailover()
+                && s.cluster().sync().namesStandby(s.me());
+    }
+
+    private static boolean mayFree(Situation s) {
+        return !s.self().tags().nofailover()
                 && s.self().unfit().isEmpty()
                 && Requests.dueRequest(s).isEmpty()
                 && !freedInVain(s);
@@ -172,25 +241,26 @@ public final class FastFailoverRules {
                 .isPresent();
     }
 
-    private static Optional<String> objection(Situation s, MemberName leader, Duration quiet) {
-        List<MemberName> witnesses = new ArrayList<>();
+    private static Optional<String> objection(Situation s, MemberName leader) {
+        boolean alone = true;
+        int voters = 0;
         for (Map.Entry<MemberName, PeerAnswer> answer : OtherMembers.answers(s).entrySet()) {
             if (answer.getValue() instanceof PeerAnswer.Reached other) {
                 if (!other.silentLeader().equals(Optional.of(leader.value()))) {
                     return Optional.of(answer.getKey() + " doesn't confirm that");
                 }
-                witnesses.add(answer.getKey());
+                alone = false;
+                if (s.cluster().sync().namesStandby(answer.getKey())
+                        && other.lapsedRevision() >= FastFailover.revision(s.cluster())) {
+                    voters++;
+                }
             }
         }
-        long voters = witnesses.stream().filter(s.cluster().sync()::namesStandby).count();
-        boolean alone = witnesses.isEmpty();
         if (alone && !FastFailover.mayActAlone(s.cluster(), s.settings(), s.me())
                 || voters < s.cluster().sync().syncQuorum()) {
-            return Optional.of("too few other standbys answer");
+            return Optional.of("too few other standbys confirm that");
         }
-        return alone && quiet.compareTo(ALONE_AFTER) < 0
-                ? Optional.of("its agent may still reach etcd")
-                : FailsafeRules.barsLeadership(s).map(Decision::reason);
+        return FailsafeRules.barsLeadership(s).map(Decision::reason);
     }
 
     private static Decision waits(Situation s, Leadership.Held held, String why) {
@@ -199,15 +269,9 @@ public final class FastFailoverRules {
 
     private static Decision frees(Situation s, Leadership.Held held) {
         Optional<Freed> freed = Optional.of(new Freed(s.timeline(), s.nowNanos()));
-        boolean confirmed =
-                OtherMembers.answers(s).values().stream()
-                        .anyMatch(PeerAnswer.Reached.class::isInstance);
         return Decision.of(
                         "follower.frees-leader-key",
-                        isSilent(held)
-                                + (confirmed
-                                        ? ", and the other standbys confirm that"
-                                        : ", and it hasn't changed the key \"sync\" since"),
+isSilent(held) + ", and its server is suspended or dead by now",
                         s.memory()
                                 .inStandby(it ->
                                         it.withFastFailover(it.fastFailover().withFreed(freed))),

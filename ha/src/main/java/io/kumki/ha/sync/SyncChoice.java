@@ -190,7 +190,7 @@ public final class SyncChoice {
 
     /**
      * A silent machine leaves if enough others remain. It also leaves without a replacement, unless
-     * its stream works and it can't free the leader key alone. In strict mode the last one stays,
+     * its stream works. In strict mode the last one stays,
      * because commits would wait anyway, and it may have to take over.
      */
     private static List<Candidate> withoutLostMachines(
@@ -212,14 +212,8 @@ public final class SyncChoice {
                         answering.contains(one)
                                 || demand.names(one.member().name())
                                         && !silence.behindFor(
-                                                SyncSilence.STANDS, one.sender(), s.nowNanos())
-                                        && !mayFreeKey(s, one))
+                                                SyncSilence.STANDS, one.sender(), s.nowNanos()))
                 .toList();
-    }
-
-    private static boolean mayFreeKey(Situation s, Candidate one) {
-        return s.settings().fastFailover()
-                && FastFailover.mayActAlone(s.cluster(), s.settings(), one.member().name());
     }
 
     /** The candidate of a switchover, once it is so close that commits won't wait long for it. */

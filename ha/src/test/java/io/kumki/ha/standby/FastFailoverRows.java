@@ -1,5 +1,11 @@
 package io.kumki.ha.standby;
 
+import io.kumki.ha.model.ShortLease;
+import io.kumki.ha.model.Memory;
+import java.util.function.UnaryOperator;
+import java.util.Map;
+import java.util.OptionalLong;
+import io.kumki.dcs.cluster.FastFailover;
 import static io.kumki.ha.RulesTest.row;
 import static io.kumki.ha.Situations.NOW;
 import static io.kumki.ha.Situations.peer;
@@ -27,15 +33,20 @@ public final class FastFailoverRows {
     private static final String WAITS = "follower.leader-may-live";
     private static final String STREAMS = "follower.streams";
 
+    private static final String ASKS = "follower.asks-about-leader";
+    private static final String CLOSES = "follower.ends-short-lease";
+    private static final long REVISION =
+            FastFailover.revision(standby().sync(0, "n1", "n2").get().cluster());
+
     private FastFailoverRows() {}
 
     public static Stream<Arguments> all() {
-        return Stream.of(freeing(), alone(), votes()).flatMap(rows -> rows);
+        return Stream.of(freeing(), shortLease(), alone(), votes()).flatMap(rows -> rows);
     }
 
     private static Stream<Arguments> freeing() {
         return Stream.of(
-                row("a silent leader", suspects(Optional.empty()), "follower.asks-about-leader"),
+                row("a silent leader", suspects(Optional.empty()), ASKS),
                 row("a witness agrees", agreed(), FREES),
                 row("one broken link", agreed().heard("n3", peer(1000)), WAITS),
                 row("one of two witnesses objects", agreed().heard("n4", peer(1000)), WAITS),
@@ -59,16 +70,45 @@ public final class FastFailoverRows {
                 row(
                         "its successor is silent too",
                         suspects(Optional.of(new Freed(1, NOW))),
-                        "follower.asks-about-leader"));
+ASKS));
+    }
+
+    private static Stream<Arguments> shortLease() {
+        return Stream.of(
+                row("beats arrive", agreed().guard(it -> it.withGrantedNanos(OptionalLong.empty())), WAITS),
+                row("the last grant lasts", grantedAgo(2499).guard(it -> it.withClosed(0)), WAITS),
+                row("it has run out", grantedAgo(2500).guard(it -> it.withClosed(0)), CLOSES),
+                row("an earlier revision is closed", agreed().guard(it -> it.withClosed(REVISION - 1)), CLOSES),
+                row("a grant came just before the closing", grantedAgo(2499), WAITS),
+                row("the primary's guard isn't bound", agreed().guard(it -> it.withSeen(0)), WAITS),
+                row("it is bound to an earlier revision", agreed().guard(it -> it.withSeen(REVISION - 1)), WAITS),
+                row("the leader has no guard", agreed().change("n1", Situations::withoutGuardKey), STREAMS),
+                row("a voter that may not lead closes too", agreed().tagged(Map.of("nofailover", true)).guard(it -> it.withClosed(0)), CLOSES),
+                row("another voter may still grant", quorum(REVISION - 1), WAITS),
+                row("its grants have run out too", quorum(REVISION), FREES),
+                row("the whole network was down", grantedAgo(10_000).memory(silence(Optional.empty())), WAITS),
+                row("another machine has just returned", agreed().memory(silence(Optional.of(new Silence(new Lsn(1000), NOW, NOW, 1)))), WAITS));
+    }
+
+    private static Situations grantedAgo(long millis) {
+        return agreed().guard(it -> it.withGrantedNanos(OptionalLong.of(NOW - millis * 1_000_000)));
+    }
+
+    private static Situations quorum(long lapsed) {
+        return agreed().sync(1, "n1", "n2", "n3")
+                .heard("n3", peer(1000).withSilentLeader(Optional.of("n1")).withLapsedRevision(lapsed));
+    }
+
+    private static UnaryOperator<Memory> silence(Optional<Silence> known) {
+        return m -> m.inStandby(it -> it.withFastFailover(it.fastFailover().withSilence(known)));
     }
 
     private static Stream<Arguments> alone() {
         return Stream.of(
-                row("two members, at first", quietFor(999).without("n3"), WAITS),
-                row("two members, a second later", quietFor(1000).without("n3"), FREES),
+                row("two members", suspects(Optional.empty()).without("n3"), FREES),
                 row(
                         "two members in strict mode",
-                        quietFor(1000).without("n3").set("synchronous_mode_strict", true),
+                        suspects(Optional.empty()).without("n3").set("synchronous_mode_strict", true),
                         STREAMS),
                 row("the other standby shares the leader's site", unanswered().sites("aba"), FREES),
                 row(
@@ -79,30 +119,12 @@ public final class FastFailoverRows {
                         "it shares that site, in strict mode",
                         unanswered().sites("aba").set("synchronous_mode_strict", true),
                         WAITS),
-                row(
-                        "two members, and the leader runs release 0.4",
-                        quietFor(1000).without("n3").change("n1", FastFailoverRows::ofOlderRelease),
-                        STREAMS),
                 row("it is in a third site", unanswered().sites("abc"), WAITS),
                 row("no member has a site", unanswered(), WAITS));
     }
 
-    private static Member ofOlderRelease(Member member) {
-        String key = MemberJson.write(member).replace("fast_failover_alone", "unknown");
-        return MemberJson.read(member.name(), key, member.leaseId()).value();
-    }
-
     private static Situations unanswered() {
-        return quietFor(1000).heard("n3", new PeerAnswer.Unreachable(""));
-    }
-
-    private static Situations quietFor(long millis) {
-        Silence silence = new Silence(new Lsn(1000), NOW - millis * 1_000_000);
-        return suspects(Optional.empty())
-                .memory(m ->
-                        m.inStandby(it ->
-                                it.withFastFailover(
-                                        it.fastFailover().withSilence(Optional.of(silence)))));
+        return suspects(Optional.empty()).heard("n3", new PeerAnswer.Unreachable(""));
     }
 
     private static Stream<Arguments> votes() {
@@ -124,7 +146,7 @@ public final class FastFailoverRows {
                         afterStop(
                                 standby()
                                         .sync(1, "n1", "n2", "n3")
-                                        .set("synchronous_mode", "quorum")),
+                                        .set("synchronous_mode", "quorum").set("fast_failover", false)),
                         "election.wins"));
     }
 
@@ -144,12 +166,13 @@ public final class FastFailoverRows {
 
     private static Situations suspects(Optional<Freed> freed) {
         FastFailoverMemory known =
-                new FastFailoverMemory(Optional.of(new Silence(new Lsn(1000), NOW)), freed, false);
+                new FastFailoverMemory(Optional.of(new Silence(new Lsn(1000), NOW, NOW, 0)), freed, false);
         return standby()
                 .fastFailover()
                 .sync(0, "n1", "n2")
                 .set("synchronous_mode", true)
                 .silentMachine("n1")
+                .guard(it -> it.withSeen(REVISION).withClosed(REVISION).withGrantedNanos(OptionalLong.of(NOW - ShortLease.OVER_AFTER.toNanos())))
                 .memory(m -> m.inStandby(it -> it.withFastFailover(known)));
     }
 

@@ -542,8 +542,7 @@ public final class FollowerRows {
                         status.pendingRestart(),
                         Optional.empty(),
                         false,
-                        false,
-                        false),
+                        Optional.empty(), 0),
                 old.wal(),
                 old.tags(),
                 old.leaseId());

@@ -194,7 +194,10 @@ public final class StatusDocument {
         condition.unable().ifPresent(why -> document.put("unable", why));
         condition.trouble().ifPresent(why -> document.put("trouble", why));
         condition.foreignTimeline().ifPresent(why -> document.put("foreign_timeline", why));
-        condition.silentLeader().ifPresent(name -> document.put("silent_leader", name));
+        condition.silentLeader().ifPresent(leader -> {
+document.put("silent_leader", leader.name());
+document.put("lapsed_revision", leader.lapsedRevision());
+});
         condition.walWriter().ifPresent(name -> document.put("wal_writer", name));
         condition.stall().ifPresent(stall -> document.put("cannot_commit", stall(stall)));
         if (!condition.primaries().isEmpty()) {

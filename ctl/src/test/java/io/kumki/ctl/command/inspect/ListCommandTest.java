@@ -113,8 +113,7 @@ class ListCommandTest {
                                                         false,
                                                         WaitLimit.DEFAULT))),
                                 false,
-                                false,
-                                false));
+                                Optional.empty(), 0));
     }
 
     @Test
