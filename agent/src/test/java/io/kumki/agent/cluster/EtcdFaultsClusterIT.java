@@ -24,9 +24,13 @@ class EtcdFaultsClusterIT {
     private static final TestCluster.Settings SYNCHRONOUS =
             new TestCluster.Settings(20, 2, 5, "synchronous_mode: true", "");
 
-    private static final TestCluster.Settings STRICT =
+    private static final TestCluster.Settings STRICT_WITHOUT_FAILSAFE =
             new TestCluster.Settings(
-                    20, 2, 5, "synchronous_mode: true\nsynchronous_mode_strict: true", "");
+                    20,
+                    2,
+                    5,
+                    "synchronous_mode: true\nsynchronous_mode_strict: true\nfailsafe_mode: false",
+                    "");
 
     /** Twenty by hand: {@code -Detcdfaults.rounds=20}. */
     private static final int ROUNDS = Integer.getInteger("etcdfaults.rounds", 1);
@@ -98,7 +102,7 @@ class EtcdFaultsClusterIT {
     @Test
     void silentEtcdStopsThePrimaryBeforeItsLeaseEnds() throws Exception {
         int ttl = 6;
-        try (TestCluster cluster = TestCluster.start(2, STRICT.withTtl(ttl))) {
+        try (TestCluster cluster = TestCluster.start(2, STRICT_WITHOUT_FAILSAFE.withTtl(ttl))) {
             TestNode leader = cluster.leader();
             int timeline = leader.json("/patroni").path("timeline").asInt();
             try (RowWriter writer = writerAt(cluster)) {

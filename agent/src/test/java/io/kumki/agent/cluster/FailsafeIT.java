@@ -16,12 +16,7 @@ class FailsafeIT {
     @Test
     void aPrimaryGoesOnWithoutEtcdWhileAllMembersAgreeAndNoLonger() throws Exception {
         TestCluster.Settings settings =
-                new TestCluster.Settings(
-                                TTL,
-                                1,
-                                TTL / 4,
-                                "failsafe_mode: true\nsynchronous_mode: quorum",
-                                "")
+                new TestCluster.Settings(TTL, 1, TTL / 4, "synchronous_mode: quorum", "")
                         .with(
                                 UserSettings.LOGICAL,
                                 UserSettings.REMOTE_APPLY,

@@ -176,7 +176,7 @@ class RealClientsIT {
 
     private void outlastsEtcd() throws Exception {
         TestNode leader = leader();
-        ctl(0, "edit-config --force -s ttl=20");
+        ctl(0, "edit-config --force -s ttl=20 -s failsafe_mode=false");
         long turns = leader.turns();
         await("the shorter lease", () -> leader.turns() > turns + 2);
         clients.stallConsumer();
@@ -186,7 +186,7 @@ class RealClientsIT {
             cluster.etcd.thaw(0);
             leader();
         }
-        ctl(0, "edit-config --force -s ttl=" + TTL);
+        ctl(0, "edit-config --force -s failsafe_mode=null -s ttl=" + TTL);
         assertRecovered();
     }
 

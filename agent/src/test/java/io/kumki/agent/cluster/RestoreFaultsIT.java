@@ -162,7 +162,7 @@ class RestoreFaultsIT {
 
     @Test
     void undoSurvivesFailoversAndAnotherRestoreFollowsItsConfirmation() throws Exception {
-        try (RestoreCluster shop = new RestoreCluster(2, "failsafe_mode: true")) {
+        try (RestoreCluster shop = new RestoreCluster(2, "")) {
             shop.startWithLinks();
             TestNode other = shop.cluster.nodes.getLast();
             shop.restore(0, "--to-time", shop.between);

@@ -29,31 +29,39 @@ class ConfigUpgradeTest {
             new Volumes(Optional.of(new Volumes.Volume(1, 2)), Optional.empty());
 
     @Test
-    void theLeaderWritesTheAbsentModeAndKeepsAllElse() {
+    void theLeaderWritesTheAbsentModesAndKeepsAllElse() {
         assertThat(changes(cluster(Map.of("ttl", 30, "unknown", "kept")).get()))
                 .singleElement()
                 .satisfies(change -> {
                     assertThat(change.values())
-                            .isEqualTo(
-                                    Map.of("ttl", 30, "unknown", "kept", "synchronous_mode", true));
+                            .containsEntry("ttl", 30)
+                            .containsEntry("unknown", "kept")
+                            .containsEntry("synchronous_mode", true)
+                            .containsEntry("failsafe_mode", true)
+                            .hasSize(4);
                     assertThat(change.revision()).isEqualTo(9);
                 });
     }
 
     static Stream<Arguments> unchanged() {
         Map<String, Object> none = Map.of("ttl", 30);
+        Map<String, Object> failsafe = Map.of("failsafe_mode", true);
         Map<String, Object> ownNames =
                 Map.of(
+                        "failsafe_mode",
+                        true,
                         "postgresql",
                         Map.of("parameters", Map.of("synchronous_standby_names", "a")));
         Situation usual = cluster(none).get();
         return Stream.of(
-                argumentSet("the user's choice", cluster(Map.of("synchronous_mode", false)).get()),
+                argumentSet(
+                        "the user's choices",
+                        cluster(Map.of("synchronous_mode", false, "failsafe_mode", false)).get()),
                 argumentSet(
                         "a member runs Patroni",
                         cluster(none).change("n3", it -> it.withVolumes(Volumes.UNKNOWN)).get()),
                 argumentSet("the user names standbys in etcd", cluster(ownNames).get()),
-                argumentSet("or in a file", cluster(none).answers(waitingFor("a")).get()),
+                argumentSet("or in a file", cluster(failsafe).answers(waitingFor("a")).get()),
                 argumentSet("maintenance mode", cluster(none).paused().get()),
                 argumentSet("a single server", usual.withSelf(usual.self().withStandalone(true))),
                 argumentSet(
@@ -87,10 +95,20 @@ class ConfigUpgradeTest {
     }
 
     @Test
-    void aStoredEditionIsRemoved() {
-        assertThat(changes(cluster(Map.of("synchronous_mode", false, "edition", "0.6")).get()))
+    void anAsynchronousClusterGetsFailsafeModeToo() {
+        assertThat(changes(cluster(Map.of("synchronous_mode", false)).get()))
                 .extracting(Action.ChangeConfig::values)
-                .containsExactly(Map.of("synchronous_mode", false));
+                .containsExactly(Map.of("synchronous_mode", false, "failsafe_mode", true));
+    }
+
+    @Test
+    void aStoredEditionIsRemoved() {
+        Map<String, Object> stored =
+                Map.of("synchronous_mode", false, "failsafe_mode", false, "edition", "0.6");
+
+        assertThat(changes(cluster(stored).get()))
+                .extracting(Action.ChangeConfig::values)
+                .containsExactly(Map.of("synchronous_mode", false, "failsafe_mode", false));
     }
 
     private static Situations cluster(Map<String, Object> config) {
