@@ -56,8 +56,8 @@ extensions:
 cluster:
   synchronous_mode: true
   synchronous_node_count: 1
-  # Replaces a dead primary within seconds. Read docs/options/fast-failover.md first.
-  fast_failover: false
+  # Replaces a dead primary within seconds (docs/options/fast-failover.md). False waits for its lease.
+  fast_failover: true
   loop_wait: 10
   # A new cluster on nodes with zones gets prefer_remote, and an existing one keeps its value. See docs/options/sites.md.
   # synchronous_cross_site: prefer_remote

@@ -51,7 +51,7 @@ services:
       KUMKI_CTL_KEYFILE: /run/secrets/node.key
       BACKUP_ENABLED: "true"
       BACKUP_VERIFY_INTERVAL_HOURS: "168"
-      # These count only at the cluster's first start. Fast failover includes synchronous mode.
+      # These count only at the cluster's first start. After a change, "docker compose up" replaces all nodes at once.
       FAST_FAILOVER: "true"
       POSTGRES_DB: app
       SETUP_OWNER: app

@@ -67,7 +67,7 @@ public class Demo {
         say("healthy after " + millisSince(begun) + " ms");
         clients.start();
         switchOver();
-        useFastFailover();
+        turnSynchronous();
         kumkictl(ProcessBuilder.Redirect.INHERIT, "list");
         System.out.println();
         clients.printAddresses();
@@ -92,23 +92,20 @@ public class Demo {
         System.out.println();
     }
 
-    private void useFastFailover() throws IOException {
+    private void turnSynchronous() throws IOException {
         kumkictl(
                 ProcessBuilder.Redirect.DISCARD,
                 "edit-config",
                 "--force",
                 "-s",
-                "synchronous_mode=true",
-                "-s",
-                "fast_failover=true");
+                "synchronous_mode=true");
         cluster.await(
                 "synchronous standby",
                 FAILOVER_LIMIT,
                 () ->
                         cluster.nodes.stream()
                                 .anyMatch(node -> cluster.status(node.rest() + "/sync") == 200));
-        say(
-                "fast_failover is on: if you kill the primary's node, the standbys don't wait for its lease");
+        say("if you kill the primary's node, a standby takes over within seconds");
     }
 
     private void switchOver() throws IOException {

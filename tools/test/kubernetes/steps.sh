@@ -1,5 +1,5 @@
 # The steps of tools/test/run-kubernetes. All need "install". "own-certificate", "drain" and "upgrade" also need "options", and three members.
-all_steps=(install delete power-off fast-failover options own-certificate drain upgrade refusals lost-volumes scale reinstall other-stores)
+all_steps=(install delete power-off options own-certificate drain upgrade refusals lost-volumes scale reinstall other-stores)
 
 image_values() { echo "$1.repository=${2%:*},$1.tag=${2##*:}"; } # KEY IMAGE
 upgrade() { helm upgrade shop ./chart --reset-then-reuse-values "$@"; }
@@ -37,25 +37,19 @@ step_delete() {
     check_new_leader "$old"
 }
 
+# The worst case: etcd's leader loses power too.
 step_power_off() {
     local old node
+    await 60 "the verdict expects a fast failover" expects_fast_failover
     [ "$own" = yes ] || { say "  SKIPPED: this test can't power your nodes off" && return; }
     old=$(leader)
     node=$(field "pod/$old" .spec.nodeName)
+    await 60 "etcd's leader is beside the primary" move_etcd_leader "$node"
     tools/test/kubernetes-cluster power-off "$node"
     check_new_leader "$old"
     await 30 "the writers write" writes_arrive
     tools/test/kubernetes-cluster power-on "$node"
-}
-
-# The worst case: etcd's leader loses power too. The later steps keep the option.
-step_fast_failover() {
-    upgrade --set "$(grep -oP 'helm upgrade .*--set \Kcluster.fast_failover\S+' $page)"
-    check_cluster
-    [ "$own" = no ] || await 60 "etcd's leader is beside the primary" move_etcd_leader "$(field "pod/$(leader)" .spec.nodeName)"
-    await 60 "the verdict expects a fast failover" expects_fast_failover
-    step_power_off
-    [ "$own" = no ] || [ "$(longest_pause | cut -d. -f1)" -lt 20 ] || fail "writes paused for $(longest_pause) s, so the lease has decided"
+    [ "$(longest_pause | cut -d. -f1)" -lt 20 ] || fail "writes paused for $(longest_pause) s, so the lease has decided"
 }
 move_etcd_leader() { # NODE
     local pod

@@ -149,7 +149,7 @@ class HaClusterIT {
         follow("Two volumes of etcd are lost");
         writer.awaitMoreRows();
         assertThat(cluster.ctl("show-config"))
-                .contains("fast_failover: true", "synchronous_mode: true");
+                .contains("failsafe_mode: true", "fast_failover: true", "synchronous_mode: true");
     }
 
     private void plannedChangesCauseNoError() {

@@ -132,7 +132,6 @@ class ApplicationsIT {
             leader();
         }
         cluster.awaitHealthy();
-        ctl.exits(0, "edit-config --force -s fast_failover=true");
         poolers.createApplication();
         Framework.createTables(leader());
         return new TestHaproxy(

@@ -26,7 +26,7 @@ class BusyIT {
 
     @Test
     void nothingWaitsForHousekeepingAndTheArchiveStaysWhole() throws Exception {
-        String settings = "synchronous_mode: true\nfast_failover: true";
+        String settings = "synchronous_mode: true";
         try (TestCluster prepared =
                 TestCluster.prepare(3, new TestCluster.Settings(20, 2, 5, settings, ""))) {
             cluster = prepared;

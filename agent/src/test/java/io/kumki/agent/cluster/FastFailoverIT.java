@@ -12,7 +12,7 @@ class FastFailoverIT {
 
     @Test
     void aStandbyAndARestoreIgnoreWhatTheOldPrimaryArchivesLater() throws Exception {
-        try (RestoreCluster shop = new RestoreCluster(4, "fast_failover: true")) {
+        try (RestoreCluster shop = new RestoreCluster(4, "")) {
             shop.start();
             TestNode old = shop.leader;
             TestNode absent = shop.cluster.nodes.getLast();

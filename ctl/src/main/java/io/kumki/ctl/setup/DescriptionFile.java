@@ -102,7 +102,7 @@ public final class DescriptionFile {
                 new Description.Options(
                         fields.textOrFalse("backups"),
                         fields.flag("rest_certificates"),
-                        fields.flag("fast_failover"),
+                        !fields.has("fast_failover") || fields.flag("fast_failover"),
                         Pooling.parse("pooler", fields.word("pooler")),
                         defaults(fields),
                         fields.optionalText("adopt").map(value -> Adoption.parse("adopt", value)),

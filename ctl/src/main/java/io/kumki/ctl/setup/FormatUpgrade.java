@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 record FormatUpgrade(Path directory) {
 
     private static final String EDITION = "edition";
+    private static final String FAST_FAILOVER = "fast_failover";
     private static final String OVERRIDES = "overrides";
     private static final String STORAGE_VALUES = "storage_values";
     private static final String HAPROXY = "clients/haproxy.cfg";
@@ -73,6 +74,8 @@ record FormatUpgrade(Path directory) {
 
         Map<String, @Nullable Object> values = new LinkedHashMap<>(old.values());
         values.remove(EDITION);
+        // "false" only says that init ran without an option
+        values.remove(FAST_FAILOVER);
         if (!old.has(OVERRIDES) || old.get(OVERRIDES) instanceof Map) {
             values.put(OVERRIDES, overrides);
         }
@@ -185,6 +188,10 @@ record FormatUpgrade(Path directory) {
         if (!hasRecord(old) && (text(HAPROXY).isEmpty() || text(STRINGS).isEmpty())) {
             lines.add(
                     "Files in clients were missing, so these values are a guess. Compare the new files with those in use.");
+        }
+        if (Boolean.FALSE.equals(old.get(FAST_FAILOVER))) {
+            lines.add(
+                    "The running cluster may still have fast_failover: false from kumkictl init. For the default, run kumkictl edit-config -s fast_failover=null");
         }
         return List.copyOf(lines);
     }

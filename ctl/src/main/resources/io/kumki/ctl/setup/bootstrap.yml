@@ -7,6 +7,5 @@ bootstrap:
     maximum_lag_on_failover: 1048576
     # An automatic failover loses no acknowledged commit.
     synchronous_mode: on
-    fast_failover: {{fast_failover}}
 {{shared}}
 {{source}}

@@ -106,9 +106,10 @@ class EverydayUseTest {
 
     @Test
     void fast_failover_names_a_stall_limit_that_slows_it() {
+        run("edit-config --force -s synchronous_mode=true -s fast_failover=false");
         assertThat(run("edit-config --force -s primary_stall_timeout=30").err()).isEmpty();
 
-        assertThat(run("edit-config --force -s fast_failover=true").err())
+        assertThat(run("edit-config --force -s fast_failover=null").err())
                 .contains("primary_stall_timeout is 30", "-s primary_stall_timeout=null");
     }
 

@@ -35,7 +35,6 @@ class CitusSetupTest {
                     a=10.0.0.1,group=0 b=10.0.0.2,group=-1 | as a number from 0
                     a=10.0.0.1,0 b=10.0.0.2,1 | such as pg-1=10.0.0.1,group=0
                     a=10.0.0.1,group=0 b=10.0.0.2,group=1 --adopt a:15 | can't adopt
-                    a=10.0.0.1,group=0 b=10.0.0.2,group=0 c=10.0.0.3,group=0 d=10.0.0.4,group=1 --fast-failover | group 1 has fewer
                     """)
     void initRefusesWhatCannotRun(String words, String message) throws IOException {
         place.refuses(message, () -> place.run("init shop --no-backups " + words));

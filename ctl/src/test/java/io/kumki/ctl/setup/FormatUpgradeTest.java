@@ -127,6 +127,16 @@ class FormatUpgradeTest {
     }
 
     @Test
+    void anEarlierDirectoryGetsFastFailoverAndNamesTheStepForItsCluster() throws IOException {
+        place.succeed(INIT + " --no-fast-failover");
+        place.describeAsBefore("edition: 0.6");
+
+        assertThat(place.run(RENEW).out()).contains("edit-config -s fast_failover=null");
+
+        assertThat(description).content().contains("\nfast_failover: true");
+    }
+
+    @Test
     void theStringsOfFourGainKeepalives() throws IOException {
         place.succeed(INIT);
         place.describeAsBefore("");

@@ -217,13 +217,14 @@ class InstallationTest {
         assertThat(place.installed("etc/default/etcd")).content().contains("STATE=new");
     }
 
-    @Test
-    void fastFailoverReachesTheNewClustersSettings() {
-        place.succeed("init shop " + Workplace.MACHINES + " --no-backups --fast-failover");
+    @ParameterizedTest
+    @CsvSource({"'', absent", "' --fast-failover', absent", "' --no-fast-failover', false"})
+    void aNewClusterNamesFastFailoverOnlyToTurnItOff(String option, String stored) {
+        place.succeed("init shop " + Workplace.MACHINES + " --no-backups" + option);
 
         place.install("pg-1");
 
-        assertThat(place.setting("bootstrap.dcs.fast_failover")).isEqualTo(true);
+        assertThat(place.setting("bootstrap.dcs.fast_failover")).hasToString(stored);
     }
 
     @Test

@@ -167,7 +167,7 @@ class RoutineChangesTest {
     @ParameterizedTest
     @CsvSource({
         "cluster.yml,database,other,application add",
-        "cluster.yml,fast_failover,true,edit-config",
+        "cluster.yml,fast_failover,false,edit-config",
         "cluster.yml,rest_certificates,true,verify_client",
         "cluster.yml,backups,false,Change the repository",
         "cluster.yml,clients,10.9.0.0/24,hostssl all all 10.9.0.0/24",

@@ -93,7 +93,6 @@ class SiteLayoutTest {
                     a=1 b=2 --witness a=3 | name or address of another machine
                     a=1 b=2 --witness w=3,group=1 | serves all groups
                     a=1 b=2 --witness w=3 --etcd https://etcd:2379 | external etcd
-                    a=1 b=2 --fast-failover | or two and a --witness
                     """)
     void initRefuses(String words, String message) throws IOException {
         place.refuses(message, () -> run("init shop --no-backups " + words));

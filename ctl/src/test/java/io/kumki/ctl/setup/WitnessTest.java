@@ -47,7 +47,6 @@ class WitnessTest {
                 .content()
                 .containsOnlyOnce("10.9.")
                 .doesNotContain("strict");
-        assertThat(place.setting("bootstrap.dcs.fast_failover")).isEqualTo(true);
         assertThat(Disk.entries(place.directory().resolve("clients")))
                 .isNotEmpty()
                 .allSatisfy(file -> assertThat(file).content().doesNotContain("10.9."));
@@ -135,7 +134,7 @@ class WitnessTest {
     }
 
     private void init() {
-        place.succeed(TWO + " --witness w=10.9.0.3 --fast-failover");
+        place.succeed(TWO + " --witness w=10.9.0.3");
     }
 
     private void install(String witness) {

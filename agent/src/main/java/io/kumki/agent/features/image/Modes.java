@@ -70,7 +70,12 @@ final class Modes {
     }
 
     private void applyFastFailover() {
-        if (!draft.isTrue(Variable.FAST_FAILOVER)) {
+        Optional<Boolean> wanted = draft.flag(Variable.FAST_FAILOVER);
+        if (!wanted.orElse(false)) {
+            // a node without this section must not begin to create clusters
+            if (wanted.isPresent() && draft.at("bootstrap") != null) {
+                draft.set("bootstrap.dcs.fast_failover", false, "FAST_FAILOVER");
+            }
             return;
         }
         if (standalone) {

@@ -89,7 +89,7 @@ enum Variable {
             "`true`: a cluster member, with `postgres-cluster` as the default scope. `false`: one server without etcd"),
     FAST_FAILOVER(
             Family.MODES,
-            "`true`: a new cluster gets [fast failover](../options/fast-failover.md) and synchronous replication. For an existing one, use `kumkictl edit-config`"),
+            "`false`: a new cluster gets no [fast failover](../options/fast-failover.md). `true`: it is synchronous from its first start. For an existing one, use `kumkictl edit-config`"),
     DEFAULT_SITE(
             Family.MODES,
             "the member's [site](../options/sites.md) unless `KUMKI_SITE` or the file names one. It may be empty, and so may its `_FILE`"),

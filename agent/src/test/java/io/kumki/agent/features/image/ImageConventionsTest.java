@@ -335,4 +335,12 @@ class ImageConventionsTest {
         assertThatThrownBy(() -> container.node("FAST_FAILOVER=true"))
                 .hasMessageContaining("needs a cluster;");
     }
+
+    @Test
+    void fastFailoverIsOffOnlyOnRequest() throws Exception {
+        assertThat(container.node(MEMBER + "FAST_FAILOVER=false").bootstrap().dcs())
+                .containsEntry("fast_failover", false);
+        assertThat(container.node(MEMBER + "TIMEOUT=60").bootstrap().dcs())
+                .doesNotContainKey("fast_failover");
+    }
 }

@@ -59,7 +59,7 @@ class ChartTest {
                     .contains(name);
         }
         assertThat(text(all, "/ConfigMap/shop-contents/data/SETUP_DYNAMIC"))
-                .contains("\"synchronous_mode\":true");
+                .contains("\"synchronous_mode\":true", "\"fast_failover\":true");
         assertThat(all.at("/Secret/shop-passwords/data")).isEmpty();
         assertThat(Helm.render("")).isEqualTo(all);
         assertThat(

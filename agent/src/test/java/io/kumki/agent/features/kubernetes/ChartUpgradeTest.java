@@ -52,7 +52,8 @@ class ChartUpgradeTest {
                             "etcd has no open ports"),
                     entry(
                             "/StatefulSet/shop/.*/(rest-scheme|httpGet/scheme|KUMKI_CONFIGURATION/value|secret/items/(8|9|10)/.*)|/Job/.*/env/JOB_(CONFIGURATION|REST_TLS)/.*",
-                            "the REST API has TLS"));
+                            "the REST API has TLS"),
+                    entry(".*/SETUP_DYNAMIC(/value)?", "fast failover is the default"));
 
     @TempDir Path home;
     private FakeCluster cluster;

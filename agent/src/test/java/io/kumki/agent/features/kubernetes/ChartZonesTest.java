@@ -160,10 +160,10 @@ class ChartZonesTest {
                 .contains("[\"" + String.join("\", \"", CrossSite.words()) + "\", null]");
         assertThat(
                         Helm.render(
-                                        "replicas=2,cluster.fast_failover=true,cluster.synchronous_cross_site=remote_only")
+                                        "replicas=2,cluster.fast_failover=false,cluster.synchronous_cross_site=remote_only")
                                 .requiredAt("/ConfigMap/shop-contents/data/SETUP_DYNAMIC")
                                 .asText())
-                .contains("\"synchronous_cross_site\":\"remote_only\"", "\"fast_failover\":true");
+                .contains("\"synchronous_cross_site\":\"remote_only\"", "\"fast_failover\":false");
     }
 
     private static JsonNode variable(JsonNode all, String name) {

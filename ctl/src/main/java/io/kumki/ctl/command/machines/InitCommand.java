@@ -158,9 +158,10 @@ public final class InitCommand extends SetupCommand {
 
     @Option(
             names = "--fast-failover",
+            negatable = true,
             description =
-                    "replace a dead primary within seconds; see docs/options/fast-failover.md for the price")
-    private boolean fastFailover;
+                    "replace a dead primary within seconds (the default); --no-fast-failover waits for its lease")
+    private @Nullable Boolean fastFailover;
 
     @Option(
             names = "--pooler",
@@ -224,9 +225,6 @@ public final class InitCommand extends SetupCommand {
                         Optional.ofNullable(witness).map(Machine::parse),
                         networks,
                         etcd);
-        if (fastFailover) {
-            requireSuitsFastFailover(layout);
-        }
         Clients applications =
                 new Clients(
                         clients,
@@ -243,7 +241,7 @@ public final class InitCommand extends SetupCommand {
                         new Description.Options(
                                 Optional.ofNullable(backups),
                                 restCertificates,
-                                fastFailover,
+                                Objects.requireNonNullElse(fastFailover, true),
                                 Pooling.parse("--pooler", pooler),
                                 Defaults.ofNewCluster(applications),
                                 Optional.ofNullable(adopt)
@@ -318,20 +316,6 @@ public final class InitCommand extends SetupCommand {
                                 noBackups
                                         ? ""
                                         : " and the passphrase, without which no backup can be restored"));
-    }
-
-    private void requireSuitsFastFailover(Layout layout) {
-        if (layout.machines().size() < PAIR || layout.etcdMachines().size() == 1) {
-            throw wrongUsage(
-                    "--fast-failover needs at least three machines, or two and a --witness.");
-        }
-        List<Integer> small = groupsWithoutStandby(layout);
-        if (!small.isEmpty()) {
-            throw wrongUsage(
-                    "--fast-failover needs at least two machines in each group, but group "
-                            + small.getFirst()
-                            + " has fewer.");
-        }
     }
 
     private static List<Integer> groupsWithoutStandby(Layout layout) {

@@ -234,7 +234,6 @@ public record MachineFiles(
             return "# There is no section \"bootstrap\", so this member only joins a cluster, and never creates one.";
         }
         return new Template("bootstrap.yml")
-                .with("fast_failover", bundle.cluster().options().fastFailover())
                 .with("shared", OperatorYaml.block(shared()).indent(4))
                 .with("source", source())
                 .text();
@@ -248,8 +247,9 @@ public record MachineFiles(
                 new TreeMap<>(Map.of("use_pg_rewind", true, "parameters", parameters));
         Map<String, Object> shared = new TreeMap<>(Map.of("postgresql", server));
         shared.putAll(SiteSettings.of(bundle.cluster().layout(), bundle.machine().group()));
+        shared.put(ClusterSetting.DEFAULT_STALL_TIMEOUT.key(), STALL_SECONDS);
         if (!bundle.cluster().options().fastFailover()) {
-            shared.put(ClusterSetting.DEFAULT_STALL_TIMEOUT.key(), STALL_SECONDS);
+            shared.put(ClusterSetting.FAST_FAILOVER.key(), false);
         }
         List<String> rules = new ArrayList<>();
         parameters.putAll(ServerLog.PARAMETERS);
