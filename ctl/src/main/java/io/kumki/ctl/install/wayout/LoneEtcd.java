@@ -141,6 +141,18 @@ final class LoneEtcd {
         SystemdUnit.kumki.control("reload");
     }
 
+    /**
+     * Deletes the key {@code failsafe}, which would make this member wait for the lost ones.
+     *
+     * @return why that failed; empty if it succeeded
+     */
+    Optional<String> dropFailsafeKey() {
+        String key = ClusterPath.of(session.config().namespace(), before.name()).key("failsafe");
+        return servers.etcdctl(self.etcdUrl(), "del", key).succeeded()
+                ? Optional.empty()
+                : Optional.of("etcd hasn't deleted the key " + key);
+    }
+
     /** A server without a majority may never finish its shutdown. */
     private void stop() {
         SystemdUnit.etcd.control("stop", "--no-block");

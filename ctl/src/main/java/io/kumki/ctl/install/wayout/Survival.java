@@ -117,7 +117,7 @@ public final class Survival {
                         markRequest().toString());
             }
             etcd.start();
-            lead();
+            lead(etcd);
         }
         reportFence();
         print(
@@ -219,11 +219,11 @@ public final class Survival {
     }
 
     /** The last leader's key stays for one more {@code ttl} after etcd's start. */
-    private void lead() throws IOException {
+    private void lead(LoneEtcd etcd) throws IOException {
         // the file has another list of servers now
         try (ClusterAccess keys =
                 session.withConfig(MachineFiles.NODE).open(cluster.name(), OptionalInt.empty())) {
-            await(() -> Trial.silence(keys));
+            await(() -> Trial.silence(keys).or(etcd::dropFailsafeKey));
             StrictMode strict = new StrictMode(HERE, keys, session.console());
             strict.suspend();
             await(() -> Trial.silence(keys).or(() -> askForLeadership(keys)));
