@@ -234,8 +234,11 @@ class OperatorsDayIT {
     private void replaceEtcd() {
         TestNode former = leader();
         cluster.etcd.kill(0);
-        await("the demotion", () -> former.query("SELECT pg_is_in_recovery()").equals("t"));
+        await(
+                "failsafe mode",
+                () -> former.json("/patroni").path("failsafe_mode_is_active").asBoolean());
         cluster.etcd.restartEmpty();
+        await("a leader key", () -> !cluster.etcd.ctl("get", "/service/it/leader").isBlank());
     }
 
     private void checkMembersAndBackup() throws Exception {
