@@ -164,7 +164,7 @@ LABEL org.opencontainers.image.title="Kumki" \
       org.opencontainers.image.licenses="Apache-2.0"
 USER postgres
 VOLUME /var/lib/postgresql
-EXPOSE 5432 6432 8008
+EXPOSE 5432 6432 8008 8008/udp
 STOPSIGNAL SIGTERM
 # Failures don't count until the first success, because the first base backup may take hours.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=24h --retries=3 CMD ["kumki", "healthcheck", "postgresql"]
