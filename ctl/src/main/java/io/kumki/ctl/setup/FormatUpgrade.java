@@ -189,7 +189,7 @@ record FormatUpgrade(Path directory) {
             lines.add(
                     "Files in clients were missing, so these values are a guess. Compare the new files with those in use.");
         }
-        if (Boolean.FALSE.equals(old.get(FAST_FAILOVER))) {
+        if (String.valueOf(old.get(FAST_FAILOVER)).equals("false")) {
             lines.add(
                     "The running cluster may still have fast_failover: false from kumkictl init. For the default, run kumkictl edit-config -s fast_failover=null");
         }
