@@ -294,7 +294,7 @@ public final class Situations {
                 Optional.empty(),
                 Optional.empty(),
                 false,
-                Optional.empty(),
+                Optional.empty(), 0,
                 Optional.empty(),
                 POSITION);
     }
