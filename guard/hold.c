@@ -126,13 +126,23 @@ static int note_suspended(pid_t pid, int signal) {
     return add(&suspended, (struct process) {pid, 1}) ? 0 : kill(pid, signal);
 }
 
+/* Searches anew, because another guard may have begun the hold. A process may be listed twice. */
+static void find_suspended(const char *path) {
+    struct place data;
+    forget_if_old();
+    follow_postmaster(path);
+    refresh(SIZE_MAX, 0);
+    if (find_place(path, &data)) visit_processes(&data, note_suspended, SIGCONT);
+    for (size_t i = 0; i < known.count; i++)
+        if (known.at[i].is_child) note_suspended(known.at[i].pid, SIGCONT);
+}
+
 /*
  * Lets some processes continue, and returns whether all have. The beats must go on in between, because the guard gets little time
- * beside busy sessions. It begins with a search, because another guard may have begun the hold.
+ * beside busy sessions.
  */
 int resume_server(const char *path) {
-    struct place data;
-    if (suspended.count == 0 && find_place(path, &data)) visit_processes(&data, note_suspended, SIGCONT);
+    if (suspended.count == 0) find_suspended(path);
     for (int i = 0; i < PORTION && suspended.count > 0; i++) kill(suspended.at[--suspended.count].pid, SIGCONT);
     return suspended.count == 0;
 }

@@ -1,5 +1,6 @@
 package io.kumki.health;
 
+import io.kumki.dcs.json.MemberJson;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore.ServerHealth;
@@ -39,6 +40,8 @@ final class Scene {
     static final List<MemberName> NAMES =
             Stream.of("postgresql0", "postgresql1", "postgresql2").map(MemberName::new).toList();
 
+    private static final String READY_GUARD = "'guard': {'key': '%032d'}".formatted(0);
+
     ClusterView view;
     Roster roster = Roster.NONE.seeing(Set.copyOf(NAMES), NOW);
     LeaderChanges changes = LeaderChanges.NONE;
@@ -53,7 +56,7 @@ final class Scene {
     Scene() {
         SortedMap<MemberName, Member> members = new TreeMap<>();
         for (int i = 0; i < NAMES.size(); i++) {
-            Member member = Member.reachedBy(NAMES.get(i), "http://192.0.2." + i + ":8008/patroni");
+            Member member = Member.reachedBy(NAMES.get(i), "http://192.0.2." + i + ":8008/patroni").withStatus(statusOf(READY_GUARD));
             members.put(member.name(), member);
             reports.add(
                     new Report(
@@ -92,6 +95,15 @@ final class Scene {
                                                 1)
                                         .value());
         config("'ttl': 30");
+    }
+
+    /** Replaces what a member's key says about its lease guard. */
+    void guard(int member, String fields) {
+        replace(member, reports.get(member).member().withStatus(statusOf(fields)));
+    }
+
+    private static Member.Status statusOf(String fields) {
+        return MemberJson.read(NAMES.getFirst(), text(fields), 0).value().status();
     }
 
     void config(String fields) {

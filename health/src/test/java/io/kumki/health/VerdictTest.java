@@ -385,7 +385,25 @@ class VerdictTest {
     }
 
     @Test
+    void saysWhyTheLeaseDecides() {
+        scene.guard(2, "");
+        assertThat(scene.summary()).isEqualTo("ok yes yes yes");
+        assertThat(scene.verdict().findings().toString()).contains("isn't supported by postgresql2");
+        scene.guard(2, "'guard': {}");
+        assertThat(scene.verdict().findings()).isEmpty();
+        scene.guard(0, "'guard': {'key': '%032d', 'unanswered': ['postgresql1']}".formatted(0));
+        assertFound("gets no answer from postgresql1", "warning yes yes yes");
+        scene.guard(1, "'guard': {'key': 'no key'}");
+        assertFound("no lease guard is ready on postgresql1", "warning yes yes yes");
+        scene.config("'fast_failover': false");
+        assertThat(scene.summary()).isEqualTo("ok yes yes yes");
+        assertThat(scene.verdict().findings().toString()).contains("-s fast_failover=null");
+    }
+
+    @Test
     void saysWhyFastFailoverHasNoEffect() {
+        scene.guard(0, "");
+        scene.guard(1, "");
         scene.config("'fast_failover': true");
         assertThat(scene.summary()).isEqualTo("warning yes yes yes");
         assertThat(scene.verdict().findings().toString())

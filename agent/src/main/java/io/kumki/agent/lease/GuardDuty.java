@@ -16,6 +16,9 @@ public final class GuardDuty {
     public static void tell(Guard guard, Situation s) {
         OptionalLong until = s.lease().leaderUntilNanos();
         guard.timing(s.settings().timing());
+        if (s.server().notObserved() && !s.couldWrite() && until.isEmpty() && !s.paused()) {
+            return; // a new agent mustn't release a primary that the guard watches or holds
+        }
         ShortLeaseRules.beats(s).ifPresent(guard.shortLease()::beat);
         guard.shortLease().waive(ShortLeaseRules.waivedUntil(s));
         if (isLeftToOperator(s)

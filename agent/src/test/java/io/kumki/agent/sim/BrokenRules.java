@@ -1,5 +1,8 @@
 package io.kumki.agent.sim;
 
+import io.kumki.ha.model.Machines;
+import io.kumki.ha.model.ShortLease;
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Leadership;
@@ -112,6 +115,21 @@ final class BrokenRules {
     /** Only the value in force counts, whatever the files have. */
     static SyncSetting ignoresWrittenValue(SyncSetting sync) {
         return sync.withWritten(sync.inForce());
+    }
+
+    /** A standby takes its last grant for half a second older than it is. */
+    static Decision freesTooEarly(Situation s) {
+        return withGuard(s, it -> it.withGrantedNanos(it.grantedNanos().stream().map(nanos -> nanos - 500 * SimWorld.MILLI).findAny()));
+    }
+
+    /** A standby assumes that the primary's guard has promised to hold the server. */
+    static Decision assumesPromise(Situation s) {
+        return withGuard(s, it -> it.withSeen(FastFailover.revision(s.cluster())));
+    }
+
+    private static Decision withGuard(Situation s, UnaryOperator<ShortLease> change) {
+        Machines real = s.machines();
+        return Rules.decide(s.withMachines(new Machines(real.silent(), change.apply(real.shortLease()))));
     }
 
     /** A primary that answers counts as healthy. */

@@ -88,6 +88,11 @@ final class SimShortLease implements Guard, ShortLeasePort {
         return holds;
     }
 
+    /** Whether it has promised to hold the server at this revision. */
+    boolean isBoundTo(long revision) {
+        return bound && order.revision() == revision;
+    }
+
     boolean isWaived() {
         return now() < waived;
     }

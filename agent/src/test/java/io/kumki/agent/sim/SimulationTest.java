@@ -94,6 +94,8 @@ class SimulationTest {
 
     static Stream<Arguments> brokenRules() {
         return Stream.of(
+argumentSet("a standby frees the key half a second early", Mode.FAST, (Function<Situation, Decision>) BrokenRules::freesTooEarly, "the fence", 1L),
+argumentSet("a standby frees the key without the guard's promise", Mode.FAST, (Function<Situation, Decision>) BrokenRules::assumesPromise, "the fence", 1L),
                 argumentSet(
                         "a primary that answers counts as healthy",
                         Mode.SICK,

@@ -1,5 +1,6 @@
 package io.kumki.agent.sim;
 
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.cluster.CrossSite;
 import io.kumki.dcs.cluster.Site;
@@ -117,6 +118,11 @@ final class SiteFaults {
         cluster.nodes().stream()
                 .filter(other -> !site.contains(other))
                 .forEach(other -> outside.add(other.name()));
+        long revision = FastFailover.revision(cluster.etcd().view());
+        // for a moment after each change of the sync key, the lease decides
+        if (cluster.leader().filter(site::contains).filter(leader -> !leader.shortLease().isBoundTo(revision)).isPresent()) {
+            cluster.invariants().flow().excuseNextPause();
+        }
         int kind = chance.oneOf(List.of(1, 2, 3));
         cluster.world()
                 .trace(() ->

@@ -29,7 +29,7 @@ public final class ShortLeaseRules {
     public static Optional<Beats> beats(Situation s) {
         if (!holdsKeyOnOwnLease(s)) {
             // the next term as leader begins with a new revision
-            return s.etcdSilent() || s.iHoldKey() || s.couldWrite()
+            return s.etcdSilent() || s.iHoldKey() || s.couldWrite() || s.server().notObserved()
                     ? Optional.empty()
                     : Optional.of(Beats.NONE);
         }

@@ -55,7 +55,7 @@ public final class VoteRows {
                         "election.wins"),
                 row(
                         "the voter confirms, but the former primary is stopped",
-                        voter().vacant().heard("n3", CONFIRMING).heard("n1", STOPPED),
+                        voter().set("fast_failover", false).vacant().heard("n3", CONFIRMING).heard("n1", STOPPED),
                         "election.wins"),
                 row(
                         "the voter confirms, and the stopped former leader has lost etcd",

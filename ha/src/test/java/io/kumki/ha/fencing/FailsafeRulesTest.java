@@ -1,5 +1,10 @@
 package io.kumki.ha.fencing;
 
+import java.util.OptionalLong;
+import io.kumki.ha.model.Situation;
+import io.kumki.ha.model.Decision;
+import io.kumki.ha.MemoryUpdate;
+import io.kumki.dcs.cluster.MemberName;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -14,7 +19,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How a primary without etcd asks the members. */
+/** How a primary without etcd asks the members, and what that means for elections. */
 @Timeout(10)
 class FailsafeRulesTest {
 
@@ -46,6 +51,50 @@ class FailsafeRulesTest {
                         Rules.decide(primary().failsafe("n1", "n2").leaseLeft(ofSeconds(20)).get())
                                 .reason())
                 .contains("each of n2, n3 must confirm");
+    }
+
+    @Test
+    void aSynchronousStandbyStaysListedWhileItIsAbsent() {
+        Situations s = primary().without("n2").without("n3").sync(0, "n1", "n2");
+
+        assertThat(FailsafeRules.members(s.get()).keySet()).map(MemberName::value).containsExactly("n1", "n2");
+    }
+
+    @Test
+    void aNewAgentWaitsUntilTheLeaderHasReadItsStart() {
+        Situations s = newStandby().change("n1", it -> Situations.withSeenRevision(it, 49));
+        assertThat(FailsafeRules.barsLeadership(observed(s))).map(Decision::rule).contains("election.may-have-promised");
+
+        Memory after = observed(s.change("n1", it -> Situations.withSeenRevision(it, 50))).memory();
+        assertThat(FailsafeRules.barsLeadership(observed(s.memory(_ -> after).vacant().without("n1")))).isEmpty();
+    }
+
+    @Test
+    void onlyTheLeaderPublishesTheStartsOfOthers() {
+        Situations s = newStandby().change("n3", it -> Situations.withSeenRevision(it, 60));
+
+        assertThat(FailsafeRules.seenRevision(s.get())).isEqualTo(50);
+        assertThat(FailsafeRules.seenRevision(s.held("n2").get())).isEqualTo(60);
+    }
+
+    @Test
+    void afterAPowerCutOnlyTheLastLeaderMustAnswer() {
+        Situations s = newStandby().vacant().sync(0, "n1", "n2");
+        assertThat(FailsafeRules.barsLeadership(s.get())).isPresent();
+
+        assertThat(FailsafeRules.barsLeadership(s.heard("n1", Situations.peer(1000)).get())).isEmpty();
+    }
+
+    private static Situation observed(Situations given) {
+        return given.get().withMemory(MemoryUpdate.refresh(given.get()));
+    }
+
+    private static Situations newStandby() {
+        return Situations.standby()
+                .set("failsafe_mode", true)
+                .failsafe("n1", "n2", "n3")
+                .heardNobody()
+                .memory(m -> m.inLifecycle(it -> it.withFirstRevision(50).withBegunNanos(OptionalLong.of(Situations.NOW))));
     }
 
     private static Situations primary() {

@@ -31,7 +31,7 @@ public final class StalledLeaderRows {
     }
 
     private static Situations synchronous() {
-        return leader().set("synchronous_mode", true).sync(0, "n1", "n2").heard("n2", peer(1000));
+        return leader().set("synchronous_mode", true).set("fast_failover", false).sync(0, "n1", "n2").heard("n2", peer(1000));
     }
 
     private static Situations fast(Cause cause, int seconds) {

@@ -130,7 +130,7 @@ class SiteChoiceTest {
 
     /** Otherwise that standby would free the leader key of an idle primary. */
     @Test
-    void theOnlyStandbyLeavesWhenItsMachineIsSilentEvenIfNoCommitWaits() {
+    void theOnlyStandbyStaysWhileItsMachineIsSilentButItsStreamWorks() {
         Situations s =
                 Situations.leader()
                         .without("n3")
@@ -157,8 +157,7 @@ class SiteChoiceTest {
                         idle.flushedLsn(),
                         List.of());
 
-        assertThat(wanted(s, waitsForIt)).isEmpty();
-        assertThat(wanted(s.member("n3", "replica", Tags.NONE), waitsForIt)).isEqualTo("n2");
+        assertThat(wanted(s, waitsForIt)).isEqualTo("n2");
     }
 
     private static Situations five(String value) {
