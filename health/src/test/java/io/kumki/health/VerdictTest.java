@@ -387,7 +387,7 @@ class VerdictTest {
     @Test
     void saysWhyTheLeaseDecides() {
         scene.guard(2, "");
-        assertThat(scene.summary()).isEqualTo("ok yes yes yes");
+        assertThat(scene.summary()).isEqualTo("healthy yes yes yes");
         assertThat(scene.verdict().findings().toString()).contains("isn't supported by postgresql2");
         scene.guard(2, "'guard': {}");
         assertThat(scene.verdict().findings()).isEmpty();
@@ -396,7 +396,7 @@ class VerdictTest {
         scene.guard(1, "'guard': {'key': 'no key'}");
         assertFound("no lease guard is ready on postgresql1", "warning yes yes yes");
         scene.config("'fast_failover': false");
-        assertThat(scene.summary()).isEqualTo("ok yes yes yes");
+        assertThat(scene.summary()).isEqualTo("healthy yes yes yes");
         assertThat(scene.verdict().findings().toString()).contains("-s fast_failover=null");
     }
 

@@ -29,7 +29,7 @@ abstract class PooledCluster {
     private static final String NEWER =
             System.getProperty("kumki.pgbouncer", "/var/tmp/kumki-pgbouncer-new/pgbouncer");
 
-    final TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL);
+    final TestCluster cluster = TestCluster.prepare(2, new TestCluster.Settings(20, 2, 5, "failsafe_mode: false", ""));
     final TestPoolers poolers = new TestPoolers(cluster);
     final TestKeys keys =
             new TestKeys(cluster.home().resolve("keys"))
