@@ -39,6 +39,7 @@ import io.kumki.agent.features.roles.ClientHold;
 import io.kumki.agent.features.roles.OpenTransactions;
 import io.kumki.agent.features.roles.RoleAnnouncer;
 import io.kumki.agent.features.roles.RoleListener;
+import io.kumki.agent.features.roles.RunningRequests;
 import io.kumki.agent.features.subscriptions.PromotionHold;
 import io.kumki.agent.features.subscriptions.Subscriptions;
 import io.kumki.agent.host.ServiceManager;
@@ -131,7 +132,7 @@ final class AgentFeatures {
                                 StartChecks.runtimeBase(),
                                 AgentParts.guardProgram()));
         slices = endpointSlices();
-        balancers = new BalancerDrain(clock);
+        balancers = new BalancerDrain(clock, new RunningRequests(postgres));
         roles =
                 new RoleAnnouncer(
                         Stream.of(citus, Optional.of(pooler), slices)

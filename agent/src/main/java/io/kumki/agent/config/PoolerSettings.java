@@ -27,6 +27,9 @@ public record PoolerSettings(
         Optional<String> authPassword,
         SortedMap<String, String> parameters) {
 
+    /** The role that looks up the clients' passwords. */
+    public static final String ROLE = "kumki_pooler";
+
     public static final String MODE = "pool_mode";
     public static final String SESSION = "session";
     public static final String TRANSACTION = "transaction";
@@ -36,8 +39,11 @@ public record PoolerSettings(
     private static final Map<String, String> SHARING_DEFAULTS =
             Map.of(MAX_CLIENTS, "1000", POOL_SIZE, "20");
 
-    /** A client that finds no free session gets an error. The sizes come from the server. */
-    private static final Map<String, String> SESSION_DEFAULTS = Map.of("query_wait_timeout", "10");
+    /**
+     * A client that finds no free session gets an error, but one that waits 10 s for a held primary
+     * doesn't. The sizes come from the server.
+     */
+    private static final Map<String, String> SESSION_DEFAULTS = Map.of("query_wait_timeout", "12");
 
     public PoolerSettings {
         parameters = Collections.unmodifiableSortedMap(new TreeMap<>(parameters));

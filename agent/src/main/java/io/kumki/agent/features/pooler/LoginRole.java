@@ -1,5 +1,6 @@
 package io.kumki.agent.features.pooler;
 
+import io.kumki.agent.config.PoolerSettings;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.RoleSql;
@@ -28,7 +29,7 @@ import org.postgresql.util.PasswordUtil;
  */
 final class LoginRole {
 
-    static final String NAME = "kumki_pooler";
+    static final String NAME = PoolerSettings.ROLE;
 
     private static final Duration LIMIT = Duration.ofSeconds(10);
     private static final int SCRAM_ITERATIONS = 4096;

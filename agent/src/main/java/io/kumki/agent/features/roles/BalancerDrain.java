@@ -13,6 +13,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
  * its planned stop (ADR 30).
  *
  * <p>The stop waits only for balancers that were sending connections here. It continues when each
- * has reported the end of its last session, or after the longest time that one has asked for.
+ * has been refused and the running requests have ended, or when each has reported the end of its
+ * last session. It waits no longer than the longest time that one has asked for.
  *
  * <p>{@link #admit} runs on the REST API's thread, and everything else on the loop's context.
  */
@@ -40,28 +42,49 @@ public final class BalancerDrain implements Balancers, Companion, ClientHold {
     /** A procedure can't release its hold while etcd is unreachable. */
     private static final Duration HOLD_LIMIT = Duration.ofSeconds(60);
 
-    private static final Duration STEP = Duration.ofMillis(20);
+    private static final Duration STEP = Duration.ofMillis(10);
 
-    private record Admitted(long nanos, Duration drain) {}
+    /** The clients' work on the local server. */
+    @FunctionalInterface
+    public interface Requests {
+        /**
+         * Completes, on any thread, when the requests that run now have ended.
+         *
+         * @param longest a session that is older belongs to a pool, and not to one request
+         * @param wanted false ends the wait; it is called on any thread
+         */
+        Future<Void> awaitEnd(Duration longest, BooleanSupplier wanted);
+    }
+
+    /**
+     * @param refused the balancer has stopped opening connections since then
+     */
+    private record Admitted(long nanos, Duration drain, boolean refused) {}
+
+    private record Drain(Promise<Void> ended, long beganNanos, Duration asked, Duration limit) {}
 
     private record Hold(long renewedNanos, Future<Void> drained) {}
 
     private final LoopClock clock;
+    private final Requests requests;
     private final Map<String, Admitted> admitted = new HashMap<>();
     private final Map<String, Hold> holds = new HashMap<>();
     private Optional<Long> stopBeganNanos = Optional.empty();
     private Promise<Void> nextDrain = Promise.promise();
     private boolean serverAdmits = true;
 
-    public BalancerDrain(LoopClock clock) {
+    public BalancerDrain(LoopClock clock, Requests requests) {
         this.clock = clock;
+        this.requests = requests;
     }
 
     @Override
     public synchronized boolean admit(Check check, boolean primary) {
         if (primary && isOpen()) {
             boolean fits = admitted.size() < MOST_NAMES || admitted.containsKey(check.balancer());
-            admitted.put(fits ? check.balancer() : "", new Admitted(clock.nanos(), check.drain()));
+            admitted.put(
+                    fits ? check.balancer() : "",
+                    new Admitted(clock.nanos(), check.drain(), false));
             return true;
         }
         if (!primary) {
@@ -69,6 +92,9 @@ public final class BalancerDrain implements Balancers, Companion, ClientHold {
             admitted.clear();
         } else if (check.drained()) {
             admitted.remove(check.balancer());
+        } else if (!check.balancer().isEmpty()) {
+            admitted.computeIfPresent(
+                    check.balancer(), (_, last) -> new Admitted(last.nanos(), last.drain(), true));
         }
         return false;
     }
@@ -133,27 +159,55 @@ public final class BalancerDrain implements Balancers, Companion, ClientHold {
         Optional<Duration> asked =
                 admitted.values().stream().map(Admitted::drain).max(Comparator.naturalOrder());
         if (asked.isPresent()) {
-            awaitSessions(drained, clock.nanos(), Durations.shorter(asked.get(), limit));
+            await(
+                    new Drain(
+                            drained,
+                            clock.nanos(),
+                            asked.get(),
+                            Durations.shorter(asked.get(), limit)),
+                    Optional.empty());
         } else {
             end(drained);
         }
         return drained.future();
     }
 
-    private synchronized void awaitSessions(
-            Promise<Void> drained, long beganNanos, Duration limit) {
-        if (drained.future().isComplete()) {
+    /**
+     * @param requestsEnded empty while a balancer may still open connections
+     */
+    private synchronized void await(Drain drain, Optional<Future<Void>> requestsEnded) {
+        if (drain.ended().future().isComplete()) {
             return;
         }
-        if (!admitted.isEmpty() && since(beganNanos).compareTo(limit) < 0) {
-            clock.schedule(STEP, () -> awaitSessions(drained, beganNanos, limit));
+        boolean done = admitted.isEmpty() || requestsEnded.filter(Future::succeeded).isPresent();
+        if (!done && since(drain.beganNanos()).compareTo(drain.limit()) < 0) {
+            Optional<Future<Void>> next = requestsEnded.or(() -> watchRequests(drain));
+            clock.schedule(STEP, () -> await(drain, next));
             return;
         }
         LOG.atInfo()
-                .addKeyValue("millis", since(beganNanos).toMillis())
+                .addKeyValue("millis", since(drain.beganNanos()).toMillis())
                 .addKeyValue("balancersWithSessions", admitted.size())
+                .addKeyValue("requestsEnded", done)
                 .log("the drain has ended, and new connections wait in the load balancers");
-        end(drained);
+        end(drain.ended());
+    }
+
+    private Optional<Future<Void>> watchRequests(Drain drain) {
+        if (!admitted.values().stream().allMatch(Admitted::refused)) {
+            return Optional.empty();
+        }
+        BooleanSupplier wanted = () -> !drain.ended().future().isComplete();
+        return Optional.of(
+                requests.awaitEnd(drain.asked(), wanted)
+                        .onFailure(failure -> {
+                            if (wanted.getAsBoolean()) {
+                                LOG.atInfo()
+                                        .addKeyValue("error", failure.toString())
+                                        .log(
+                                                "can't list the running requests, so the drain waits for the balancers' sessions");
+                            }
+                        }));
     }
 
     private void end(Promise<Void> drained) {

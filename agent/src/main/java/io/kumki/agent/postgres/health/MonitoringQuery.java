@@ -63,8 +63,11 @@ public final class MonitoringQuery {
               WHEN failover THEN 'FAILOVER' ELSE 'NONE' END
             """;
 
-    private static final String IN_TRANSACTION =
-            "xact_start IS NOT NULL AND backend_type = 'client backend' AND application_name NOT LIKE 'Kumki %'";
+    /** Whether a row of {@code pg_stat_activity} is a client's session, and not an agent's. */
+    public static final String OF_CLIENT =
+            "backend_type = 'client backend' AND application_name NOT LIKE 'Kumki %'";
+
+    private static final String IN_TRANSACTION = "xact_start IS NOT NULL AND " + OF_CLIENT;
 
     /** The clients' sessions that are in a transaction, without the agents' own. */
     public static final String OPEN_TRANSACTIONS = "FROM pg_stat_activity WHERE " + IN_TRANSACTION;

@@ -8,8 +8,11 @@ import io.kumki.ha.model.LocalServer.Postmaster;
 import io.kumki.ha.model.Operation;
 import io.kumki.restapi.Balancers;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class BalancerDrainTest {
 
@@ -17,7 +20,8 @@ class BalancerDrainTest {
     private static final Duration ASKED = Duration.ofSeconds(2);
 
     private final StoppedClock clock = new StoppedClock();
-    private final BalancerDrain drain = new BalancerDrain(clock);
+    private final Promise<Void> requests = Promise.promise();
+    private final BalancerDrain drain = new BalancerDrain(clock, (_, _) -> requests.future());
 
     @Test
     void aStopDoesNotWaitForABalancerThatIsGone() {
@@ -50,11 +54,37 @@ class BalancerDrainTest {
     }
 
     @Test
-    void openSessionsGetTheTimeThatTheirBalancerAskedFor() {
+    void aStopContinuesWhenEveryBalancerWasRefusedAndTheRequestsHaveEnded() {
         admits("a");
+        admits("b");
+        requests.complete();
         Future<Void> stop = drain.beforePlannedStop(LIMIT);
 
-        pass(1999);
+        admits("a");
+        pass(10);
+        pass(10);
+        assertThat(stop.isComplete()).as("while b may open connections").isFalse();
+        admits("b");
+        pass(10);
+        pass(10);
+        assertThat(stop.succeeded()).isTrue();
+    }
+
+    /** Balancers without a name can't be told apart, so another one may still open connections. */
+    @ParameterizedTest
+    @CsvSource({"a, running", "a, unknown", "'', ended"})
+    void otherwiseOpenSessionsGetTheTimeThatTheirBalancerAskedFor(String name, String state) {
+        admits(name);
+        switch (state) {
+            case "ended" -> requests.complete();
+            case "unknown" -> requests.fail("no login");
+            default -> {}
+        }
+        Future<Void> stop = drain.beforePlannedStop(LIMIT);
+        admits(name);
+
+        pass(10);
+        pass(1989);
         assertThat(stop.isComplete()).isFalse();
         pass(1);
         assertThat(stop.succeeded()).isTrue();

@@ -24,7 +24,10 @@ class RoleAnnouncerTest {
     private final Listener second = new Listener();
     private final VertxClock clock = new VertxClock(vertx, vertx.getOrCreateContext());
     private final RoleAnnouncer announcer =
-            new RoleAnnouncer(List.of(first, second), new BalancerDrain(clock), clock);
+            new RoleAnnouncer(
+                    List.of(first, second),
+                    new BalancerDrain(clock, (_, _) -> Future.succeededFuture()),
+                    clock);
 
     private static final class Listener implements RoleListener {
         final List<String> calls = new CopyOnWriteArrayList<>();
