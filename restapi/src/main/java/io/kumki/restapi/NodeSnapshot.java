@@ -106,12 +106,15 @@ public record NodeSnapshot(
      * @param validUntilNanos the monotonic instant at which this node's leadership ends, whatever
      *     else the snapshot says; empty if it isn't the leader
      * @param handsOverUntilNanos replaces it while the leader stops its server as planned
+     * @param serverHeld the guard has suspended this primary, which continues unless another member
+     *     takes over
      */
-    public record Leadership(OptionalLong validUntilNanos, OptionalLong handsOverUntilNanos) {
+    public record Leadership(
+            OptionalLong validUntilNanos, OptionalLong handsOverUntilNanos, boolean serverHeld) {
         public static final Leadership NONE = new Leadership(OptionalLong.empty());
 
         public Leadership(OptionalLong validUntilNanos) {
-            this(validUntilNanos, OptionalLong.empty());
+            this(validUntilNanos, OptionalLong.empty(), false);
         }
 
         public boolean handsOver(long nowNanos) {

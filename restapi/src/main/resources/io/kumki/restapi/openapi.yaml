@@ -57,6 +57,7 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Healthy'}
         '404': {$ref: '#/components/responses/Draining'}
+        '502': {$ref: '#/components/responses/Held'}
         '503': {$ref: '#/components/responses/Unhealthy'}
         default: {$ref: '#/components/responses/Refused'}
     head:
@@ -69,6 +70,7 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '404': {$ref: '#/components/responses/Bare404'}
+        '502': {$ref: '#/components/responses/Bare502'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
     options:
@@ -81,6 +83,7 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Bare200'}
         '404': {$ref: '#/components/responses/Bare404'}
+        '502': {$ref: '#/components/responses/Bare502'}
         '503': {$ref: '#/components/responses/Bare503'}
         default: {$ref: '#/components/responses/Refused'}
   /master:
@@ -1650,7 +1653,7 @@ components:
     Drain:
       name: drain
       in: query
-      description: Kumki only. Asks for 404 while new connections should wait. A planned stop waits this long for the balancer's sessions, 10s at most
+      description: Kumki only. Asks for 404 or 502 while new connections should wait. A planned stop lets requests finish that take up to this time, 10s at most
       schema: {type: string, pattern: '^[0-9]{1,6}(ms|s)$'}
       example: 2s
     Balancer: {name: balancer, in: query, description: 'Kumki only. With drain, a name that no other balancer has', schema: {type: string}}
@@ -1723,8 +1726,15 @@ components:
       content:
         application/json:
           schema: {$ref: '#/components/schemas/Status'}
+    Held:
+      description: "only with drain: the primary is held. Its sessions may continue until another member answers 200, and new connections should wait"
+      content:
+        application/json:
+          schema: {$ref: '#/components/schemas/Status'}
     Bare404:
       description: "only with drain: new connections should wait; no body, no headers"
+    Bare502:
+      description: "only with drain: the primary is held; no body, no headers"
     Bare503:
       description: "no; no body, no headers"
     BadPosition:

@@ -70,7 +70,10 @@ final class SnapshotMaker {
                 s.me().value(),
                 s.self().site(),
                 server(s),
-                new NodeSnapshot.Leadership(Published.leadsUntil(s), Published.handsOverUntil(s)),
+                new NodeSnapshot.Leadership(
+                        Published.leadsUntil(s),
+                        Published.handsOverUntil(s),
+                        s.machines().cutOff()),
                 s.etcdSilent()
                         ? Optional.empty()
                         : lastGood.map(good ->

@@ -16,7 +16,8 @@ public final class DrainCheck {
     }
 
     /**
-     * 200 admits new connections, 404 keeps only the open sessions, and 503 keeps none.
+     * 200 admits new connections, 404 keeps only the open sessions, and 503 keeps none. 502 keeps
+     * the sessions of a held primary too, but lets the balancer accept a successor.
      *
      * @throws io.kumki.restapi.http.Refusal 400, if {@code drain} isn't a usable time
      */
@@ -29,6 +30,9 @@ public final class DrainCheck {
                         WaitParameter.parse("drain", query.get("drain").orElseThrow()),
                         !name.isEmpty() && query.get("drained").filter("true"::equals).isPresent());
         boolean primary = probes.primaryUntilItsStop();
-        return balancers.admit(check, primary) ? 200 : primary ? 404 : 503;
+        if (balancers.admit(check, primary)) {
+            return 200;
+        }
+        return primary ? 404 : probes.node().leadership().serverHeld() ? 502 : 503;
     }
 }

@@ -20,7 +20,9 @@ class DrainCheckTest {
     private static final Query DRAIN = Query.parse("drain=2s");
 
     private final NodeSnapshot handsOver =
-            with(leader(), new NodeSnapshot.Leadership(OptionalLong.empty(), OptionalLong.of(5)));
+            with(
+                    leader(),
+                    new NodeSnapshot.Leadership(OptionalLong.empty(), OptionalLong.of(5), false));
     private final Probes inTime = new Probes(handsOver, 4);
 
     @Test
@@ -30,6 +32,20 @@ class DrainCheckTest {
         assertThat(DrainCheck.status(inTime, DRAIN, (_, _) -> false)).isEqualTo(404);
         assertThat(DrainCheck.status(new Probes(handsOver, 5), DRAIN, (_, primary) -> primary))
                 .isEqualTo(503);
+    }
+
+    @Test
+    void aHeldPrimaryNeitherLeadsNorGivesUpItsSessions() {
+        Probes held =
+                new Probes(
+                        with(
+                                leader(),
+                                new NodeSnapshot.Leadership(
+                                        OptionalLong.empty(), OptionalLong.empty(), true)),
+                        4);
+
+        assertThat(held.healthy("/primary", Query.NONE)).isFalse();
+        assertThat(DrainCheck.status(held, DRAIN, (_, primary) -> primary)).isEqualTo(502);
     }
 
     @Test
