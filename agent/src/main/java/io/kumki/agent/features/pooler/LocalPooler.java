@@ -99,7 +99,7 @@ final class LocalPooler {
                                                     steer();
                                                 },
                                                 this::searchAgain));
-        this.routes = new PoolerRoutes(serving, search, clock.nanos());
+        this.routes = new PoolerRoutes(serving, search, clock, this::steer);
         this.logins =
                 new PoolerLoginCheck(
                         directory.resolve("primary"),
@@ -286,7 +286,7 @@ final class LocalPooler {
                 leader.or(
                         () -> primary.map(Target::member).filter(_ -> !held && last.etcdSilent())),
                 newLeader.filter(_ -> !held && last.cluster().hasRunningPrimary()));
-        Route toPrimary = routes.toPrimary(last, primary, clock.nanos());
+        Route toPrimary = routes.toPrimary(last, primary);
         Route toLocal = routes.toLocal(last, local());
         problems.list(
                 "the pooler's port to the local standby is closed",
@@ -378,8 +378,7 @@ final class LocalPooler {
         pools.addAll(standbyPort.pools());
         boolean serves =
                 !holds.byProcedure()
-                        && routes.toPrimary(last, primary, clock.nanos()).state()
-                                == Route.State.SERVES;
+                        && routes.toPrimary(last, primary).state() == Route.State.SERVES;
         updates.request(last, new SharedFiles.Usage(primary.filter(_ -> serves), pools));
     }
 

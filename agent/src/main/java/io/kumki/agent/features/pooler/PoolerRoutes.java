@@ -1,5 +1,6 @@
 package io.kumki.agent.features.pooler;
 
+import io.kumki.agent.time.LoopClock;
 import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.util.Optional;
@@ -7,8 +8,14 @@ import java.util.Optional;
 /** Derives the {@link Route} of both ports from what the member has seen. On the loop's context. */
 final class PoolerRoutes {
 
-    /** A shorter fault of the network disconnects no client. */
-    private static final Duration CUT_OFF_AFTER = Duration.ofSeconds(10);
+    /**
+     * A blackout or a hold of 10 s disconnects no client. A member that reaches no other can't tell
+     * them from its own isolation, so HAProxy moves its clients sooner.
+     */
+    private static final Duration CUT_OFF_AFTER = Duration.ofSeconds(12);
+
+    /** After a blackout, etcd may answer a moment before the leader's machine does. */
+    private static final Duration BROKEN_AFTER = Duration.ofSeconds(1);
 
     private final Serving serving;
     private final PrimarySearch search;
@@ -16,12 +23,17 @@ final class PoolerRoutes {
     private final UnfitStandby unfit = new UnfitStandby();
     private String localRole = "";
     private int renewals;
-    private long connectedNanos;
+    private final Delay isolated;
+    private final Delay broken;
 
-    PoolerRoutes(Serving serving, PrimarySearch search, long nowNanos) {
+    /**
+     * @param changed runs when time alone has changed a route
+     */
+    PoolerRoutes(Serving serving, PrimarySearch search, LoopClock clock, Runnable changed) {
         this.serving = serving;
         this.search = search;
-        this.connectedNanos = nowNanos;
+        this.isolated = new Delay(CUT_OFF_AFTER, clock, changed);
+        this.broken = new Delay(BROKEN_AFTER, clock, changed);
     }
 
     void observe(Situation s) {
@@ -51,10 +63,11 @@ final class PoolerRoutes {
      * Without a {@link BrokenLink}, if etcd or all members answer, no other pooler has a better
      * target. So the port stays open, and clients can still read.
      */
-    Route toPrimary(Situation s, Optional<Target> target, long nowNanos) {
-        if (!s.etcdSilent() || s.leads() || s.paused() || !search.incomplete()) {
-            connectedNanos = nowNanos;
-        }
+    Route toPrimary(Situation s, Optional<Target> target) {
+        isolated.observe(
+                s.machines().cutOff()
+                        || s.etcdSilent() && !s.leads() && !s.paused() && search.incomplete());
+        broken.observe(brokenLink.found());
         boolean local = target.map(Target::member).equals(Optional.of(s.me()));
         boolean declined = target.map(Target::member).filter(search::declined).isPresent();
         boolean serves =
@@ -75,9 +88,7 @@ final class PoolerRoutes {
                                         .orElse("");
         return new Route(
                 target,
-                s.machines().cutOff()
-                                || brokenLink.found()
-                                || nowNanos - connectedNanos > CUT_OFF_AFTER.toNanos()
+                isolated.isOver() || broken.isOver()
                         ? Route.State.CUT_OFF
                         : isLost(s, target)
                                 ? Route.State.LOST

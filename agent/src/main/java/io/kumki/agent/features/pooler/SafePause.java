@@ -15,7 +15,7 @@ import java.util.function.BooleanSupplier;
  */
 final class SafePause {
 
-    /** This equals PgBouncer's {@code server_connect_timeout}. */
+    /** A login that takes longer waits for a server that doesn't answer. */
     private static final Duration LOGIN_LIMIT = Duration.ofSeconds(3);
 
     private static final Duration STEP = Duration.ofMillis(3);

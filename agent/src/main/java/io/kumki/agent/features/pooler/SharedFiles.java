@@ -62,14 +62,15 @@ final class SharedFiles {
     /**
      * Without the reset, a client would get the settings and named statements of the one before it.
      * Idle connections count towards {@code max_connections}, and block {@code DROP DATABASE}. A
-     * {@code tcp_user_timeout} would end a {@code COPY} that waits for a lock.
+     * {@code tcp_user_timeout} would end a {@code COPY} that waits for a lock. Logins and
+     * keepalives outlast a held primary and a short blackout.
      */
     private static final String DEFAULTS =
             """
             server_reset_query_always = 1
             server_idle_timeout = 20
             client_login_timeout = 300
-            server_connect_timeout = 3
+            server_connect_timeout = 15
             tcp_keepidle = 10
             tcp_keepintvl = 5
             tcp_keepcnt = 4

@@ -23,7 +23,9 @@ final class WaitLimits {
     static final Map<String, String> AROUND_A_CHANGE = Map.of(WAIT, "300", RETRY, "0.05");
 
     static final Map<String, String> USUAL = Map.of(WAIT, "300", RETRY, "1");
-    static final Map<String, String> WHILE_REFUSED = Map.of(WAIT, "10", RETRY, "1");
+
+    /** It outlasts a primary that is held for 10 s. */
+    static final Map<String, String> WHILE_REFUSED = Map.of(WAIT, "12", RETRY, "1");
 
     /** The time that the pools need to fill again. */
     private static final Duration AFTER_A_CHANGE = Duration.ofSeconds(10);
