@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kumki.common.sql.Sql;
 import io.kumki.dcs.TimeLimit;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -12,11 +14,13 @@ import java.sql.ResultSet;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -26,6 +30,10 @@ import org.junit.jupiter.api.TestInstance;
 /** The generated {@code haproxy.cfg} sends writes to the leader, and reads to the standbys. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class HaproxyIT {
+
+    private static final String GSS_REQUEST = "0000000804d21630";
+    private static final String OLDER_THAN_THE_DRAIN =
+            "SELECT FROM pg_stat_activity WHERE pid = pg_backend_pid() AND backend_start < now() - interval '10 s'";
 
     private TestCluster cluster;
     private TestHaproxy haproxy;
@@ -57,17 +65,18 @@ class HaproxyIT {
     @Test
     void writesFollowTheLeaderThroughSwitchoverAndFailover() throws Exception {
         TestNode old = cluster.leader();
-        TestNode candidate = cluster.others(old).getFirst();
-        assertThat(
-                        old.send(
-                                        "POST",
-                                        "/switchover",
-                                        "{\"leader\":\"%s\",\"candidate\":\"%s\"}"
-                                                .formatted(old.name, candidate.name))
-                                .orElseThrow()
-                                .statusCode())
-                .isEqualTo(200);
-        awaitWritesGoTo(cluster, haproxy.writePort);
+        FutureTask<Void> switchover = new FutureTask<>(() -> switchOver(old), null);
+        // a login that has begun is a running request, although the server doesn't list it yet
+        try (Socket login = new Socket(InetAddress.getLoopbackAddress(), haproxy.writePort)) {
+            login.getOutputStream().write(HexFormat.of().parseHex(GSS_REQUEST));
+            assertThat((char) login.getInputStream().read()).isIn('G', 'N');
+            int logged = haproxy.log().length();
+            Thread.ofPlatform().daemon().start(switchover);
+            awaitDrain(old, logged);
+            awaitTurns(cluster.others(old).getFirst(), 1);
+            assertThat(old.query("SELECT pg_is_in_recovery()")).isEqualTo("f");
+        }
+        switchover.get();
         cluster.awaitHealthy();
         TestNode second = cluster.leader();
         cluster.killAndExpire(second);
@@ -83,11 +92,7 @@ class HaproxyIT {
         try (Connection request = connect(haproxy.writePort)) {
             Sql.execute(request, "BEGIN; INSERT INTO through_proxy VALUES (4711)");
             TestNode.signal("TERM", old.agentPid());
-            Await.until(
-                    "the drain",
-                    TestCluster.HEALTHY,
-                    () -> haproxy.log().indexOf("write/" + old.name + " is stopping", logged) >= 0,
-                    haproxy::log);
+            awaitDrain(old, logged);
             Thread.ofPlatform().daemon().start(waiting);
             assertThat(old.leads()).isFalse();
             Sql.execute(request, "COMMIT");
@@ -101,38 +106,70 @@ class HaproxyIT {
     }
 
     @Test
-    void sessionsOutlastTheLeadersAgentOnlyInMaintenanceMode() throws Exception {
+    void anIdleSessionOutlastsTheLeadersAgentAndDelaysNoSwitchover() throws Exception {
         TestNode leader = cluster.leader();
         InProcessCtl ctl = new InProcessCtl(leader);
         ctl.exits(0, "pause --wait");
-        awaitTurns(leader);
+        awaitTurns(leader, 3);
         try (Connection session = connect(haproxy.writePort)) {
             assertThat(leader.stop()).isZero();
-            awaitTurns(cluster.others(leader).getFirst());
+            awaitTurns(cluster.others(leader).getFirst(), 3);
             assertThat(writes(haproxy.writePort)).isTrue();
             leader.start();
             cluster.awaitHealthy();
             ctl.exits(0, "resume --wait");
-            awaitTurns(leader);
+            awaitTurns(leader, 3);
             assertThat(Sql.value(session, "SELECT 1")).contains("1");
 
             TestNode.signal("KILL", leader.agentPid());
             Await.until(
-                    "the end of the session",
+                    "the agent's end",
                     TestCluster.HEALTHY,
-                    () -> !session.isValid(0),
+                    () -> !leader.agentLives(),
                     cluster::describe);
-            assertThat(leader.query("SELECT pg_is_in_recovery()")).isEqualTo("f");
+            leader.start();
+            cluster.awaitHealthy();
+            assertThat(Sql.value(session, "SELECT 1")).contains("1");
+
+            Await.until(
+                    "the age of a pool's session",
+                    TestCluster.HEALTHY,
+                    () -> Sql.exists(session, OLDER_THAN_THE_DRAIN),
+                    cluster::describe);
+            assertThat(writes(haproxy.writePort)).isTrue();
+            switchOver(leader);
+            assertThat(
+                            leader.logText()
+                                    .lines()
+                                    .filter(line -> line.contains("the drain has ended")))
+                    .last(InstanceOfAssertFactories.STRING)
+                    .contains("balancersWithSessions=1", "requestsEnded=true");
         }
     }
 
-    /** HAProxy checks each agent more than once in that time. */
-    private void awaitTurns(TestNode node) {
+    private void awaitDrain(TestNode leader, int logged) {
+        Await.until(
+                "the drain",
+                TestCluster.HEALTHY,
+                () -> haproxy.log().indexOf("write/" + leader.name + " is stopping", logged) >= 0,
+                haproxy::log);
+    }
+
+    private void switchOver(TestNode old) {
+        String body =
+                "{\"leader\":\"%s\",\"candidate\":\"%s\"}"
+                        .formatted(old.name, cluster.others(old).getFirst().name);
+        assertThat(old.send("POST", "/switchover", body).orElseThrow().statusCode()).isEqualTo(200);
+        awaitWritesGoTo(cluster, haproxy.writePort);
+    }
+
+    /** HAProxy checks each agent more than once in three turns. */
+    private void awaitTurns(TestNode node, int count) {
         long before = node.turns();
         Await.until(
-                "three turns",
+                "more turns",
                 TestCluster.HEALTHY,
-                () -> node.turns() >= before + 3,
+                () -> node.turns() >= before + count,
                 cluster::describe);
     }
 

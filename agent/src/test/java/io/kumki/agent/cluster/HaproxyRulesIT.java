@@ -10,6 +10,7 @@ import java.net.SocketException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -96,7 +97,7 @@ class HaproxyRulesIT {
     }
 
     @Test
-    void aStandbyThatLagsKeepsItsSessionsWhileThePrimaryTakesNewReads() throws IOException {
+    void aStandbyThatLagsKeepsItsSessionsButADivergedOneLosesThem() throws IOException {
         a.replica = 200;
         a.document = "{\"state\": \"running\", \"role\": \"replica\"}";
         start(UnaryOperator.identity());
@@ -110,23 +111,73 @@ class HaproxyRulesIT {
         assertThat(server(open(haproxy.readPort))).isEqualTo("b");
         assertThat(server(report)).isEqualTo("a");
 
-        a.replica = MockMember.SILENT;
+        a.document = withoutReaders("diverged");
         awaitEnd(report);
     }
 
     @Test
-    void aDivergedStandbyLosesItsSessions() throws IOException {
+    void aBlackoutEndsNoSessionButTheLossOfOneMachineDoes() throws IOException {
         a.replica = 200;
-        a.document = "{\"state\": \"running\", \"role\": \"replica\"}";
-        start(UnaryOperator.identity());
+        Socket write =
+                start(file ->
+                        TestHaproxy.changed(file, "returned_at) lt 3000", "returned_at) lt 500"));
         b.awaitChecks(1);
-        Socket report = open(haproxy.readPort);
-        assertThat(server(report)).isEqualTo("a");
+        Socket read = open(haproxy.readPort);
+        Socket pooled = open(haproxy.pooledPort);
+        assertThat(server(read) + server(pooled)).isEqualTo("aa");
 
-        a.document = withoutReaders("diverged");
-        a.replica = 503;
+        a.vanish();
+        b.vanish();
+        a.awaitChecks(3);
+        assertThat(server(write) + server(read) + server(pooled)).as(haproxy::log).isEqualTo("baa");
 
-        awaitEnd(report);
+        b.primary = 200;
+        b.replica = 503;
+        b.poolerWorks = true;
+        awaitEnd(read);
+        awaitEnd(pooled);
+        assertThat(server(write) + server(open(haproxy.pooledPort))).isEqualTo("bb");
+    }
+
+    @Test
+    void aHeldPrimaryKeepsItsSessionsUntilItHasASuccessor() throws IOException {
+        Socket write =
+                start(file ->
+                        TestHaproxy.changed(
+                                TestHaproxy.changed(file, "lt 20000", "lt 1"),
+                                "stick on int(1)",
+                                "use-server b if TRUE"));
+        Socket pooled = open(haproxy.pooledPort);
+        b.primary = 502;
+        b.awaitChecks(6);
+        Socket waiting = open(haproxy.writePort);
+        assertThat(server(write) + server(pooled)).isEqualTo("bb");
+
+        a.primary = 200;
+        assertThat(server(waiting)).isEqualTo("a");
+        awaitEnd(write);
+        awaitEnd(pooled);
+    }
+
+    @Test
+    void sessionsOutlastAMissingAgentForALimitedTime() throws IOException {
+        a.replica = 200;
+        Socket write =
+                start(file ->
+                        TestHaproxy.changed(file, "lt 20000", "lt 3000")
+                                .replace("lt 2800", "lt 1"));
+        b.awaitChecks(1);
+        Socket read = open(haproxy.readPort);
+        assertThat(server(read)).isEqualTo("a");
+
+        a.replica = MockMember.SILENT;
+        b.document = "{\"dcs_last_seen\": 0, \"role\": \"uninitialized\"}";
+        b.primary = 503;
+        a.awaitChecks(5);
+        assertThat(server(write) + server(read)).isEqualTo("ba");
+
+        awaitEnd(write);
+        awaitEnd(read);
     }
 
     private static String withoutReaders(String cause) {
@@ -183,12 +234,7 @@ class HaproxyRulesIT {
         List<Socket> admitted = new ArrayList<>();
         // a client needs two files
         for (int i = 0; i < 600; i++) {
-            Socket client = open(ports.get(i % ports.size()));
-            if (server(client).equals(ENDED)) {
-                client.close();
-            } else {
-                admitted.add(client);
-            }
+            admit(ports.get(i % ports.size())).ifPresent(admitted::add);
         }
         assertThat(admitted).as(haproxy::log).hasSizeBetween(250, 512);
         assertThat(admitted.stream().map(Socket::getPort)).containsAll(ports);
@@ -247,6 +293,20 @@ class HaproxyRulesIT {
                 TestCluster.HEALTHY,
                 () -> server(session).equals(ENDED),
                 haproxy::log);
+    }
+
+    /** A refusal may arrive before the connection's start has returned. */
+    private Optional<Socket> admit(int port) throws IOException {
+        try {
+            Socket client = open(port);
+            if (!server(client).equals(ENDED)) {
+                return Optional.of(client);
+            }
+            client.close();
+            return Optional.empty();
+        } catch (SocketException _) {
+            return Optional.empty();
+        }
     }
 
     private Socket open(int port) throws IOException {

@@ -15,28 +15,43 @@ final class MockMember {
     /** The agent closes the connection instead of answering. */
     static final int SILENT = 0;
 
+    /** The agent closes the connection only after the time that a dead machine takes. */
+    static final int GONE = 1;
+
+    private static final int GONE_MILLIS = 1000;
     private static final int POOLER_CHECK_BYTES = 8;
+
+    /** Not the address that HAProxy connects from, so it counts as another machine. */
+    private static final String HOST = "127.0.0.2";
 
     final HaproxyFile.Target target;
     final AtomicLong nextDelayMillis = new AtomicLong(1);
     volatile int primary = 503;
     volatile int replica = 503;
+    volatile boolean poolerWorks = true;
     volatile String document = "{}";
     volatile String lastQuery = "";
 
+    private final Vertx vertx;
     private final AtomicInteger checks = new AtomicInteger();
 
     MockMember(Vertx vertx, String name) {
+        this.vertx = vertx;
         int server =
                 vertx.createNetServer()
                         .connectHandler(socket ->
-                                socket.handler(message ->
-                                                socket.write(
-                                                        message.length() == POOLER_CHECK_BYTES
-                                                                ? "N"
-                                                                : name))
+                                socket.handler(
+                                                message -> {
+                                                    if (message.length() != POOLER_CHECK_BYTES) {
+                                                        socket.write(name);
+                                                    } else if (poolerWorks) {
+                                                        socket.write("N");
+                                                    } else {
+                                                        socket.close();
+                                                    }
+                                                })
                                         .exceptionHandler(_ -> socket.close()))
-                        .listen(0, "127.0.0.1")
+                        .listen(0, HOST)
                         .await()
                         .actualPort();
         int agent =
@@ -52,15 +67,24 @@ final class MockMember {
                                 answer(request, replica);
                             }
                         })
-                        .listen(0, "127.0.0.1")
+                        .listen(0, HOST)
                         .await()
                         .actualPort();
-        target = new HaproxyFile.Target(name, "127.0.0.1", server, agent, server);
+        target = new HaproxyFile.Target(name, HOST, server, agent, server);
+    }
+
+    /** Neither the agent nor the pooler passes a check. The open sessions would still answer. */
+    void vanish() {
+        primary = GONE;
+        replica = GONE;
+        poolerWorks = false;
     }
 
     private void answer(HttpServerRequest request, int status) {
         if (status == SILENT) {
             request.connection().close();
+        } else if (status == GONE) {
+            vertx.setTimer(GONE_MILLIS, _ -> request.connection().close());
         } else {
             request.response().setStatusCode(status).end(document);
         }

@@ -80,7 +80,7 @@ final class TestHaproxy implements AutoCloseable {
 
     /** On a busy machine, a request can take seconds, and an upgrade minutes. */
     static String patient(String file) {
-        return changed(changed(file, "drain=2s", "drain=10s"), "retries 120", "retries 1200");
+        return changed(changed(file, "drain=2s", "drain=10s"), "retries 240", "retries 2400");
     }
 
     static String changed(String file, String old, String replacement) {

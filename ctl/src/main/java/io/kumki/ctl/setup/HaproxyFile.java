@@ -40,7 +40,18 @@ public final class HaproxyFile {
                 tcp-request connection reject if { var(sess.open),sub(proc.room) -m int gt 0 }
             """;
 
-    /** A member has two checks at a time. Each passes through two of HAProxy's own listeners. */
+    /** Machines return one by one after a blackout, so it counts for a little longer. */
+    private static final String BLACKOUT =
+            """
+                # No other machine answers, or none did a moment ago.
+                acl blackout date(0,ms),sub(proc.heard_at) 1000:20000
+                acl blackout date(0,ms),sub(proc.returned_at) lt 3000
+            """;
+
+    /**
+     * A member's agent has two checks at a time. Each passes through two of HAProxy's own
+     * listeners, and the check of its pooler through one.
+     */
     private static final int CHECKS_PER_MEMBER = 2;
 
     /** For each HTTP listener, besides the checks. */
@@ -64,22 +75,31 @@ public final class HaproxyFile {
         return file.with("write", write)
                 .with("read", read)
                 .with("admission", ADMISSION)
+                .with("blackout", BLACKOUT)
                 .with("checks", checks + SPARE_CONNECTIONS)
                 // the spare part also covers compose's pages, and clients that are being refused
-                .with("reserve", 2 * checks + 3 * SPARE_CONNECTIONS)
+                .with("reserve", 2 * checks + members.size() + 3 * SPARE_CONNECTIONS)
                 .with("sockets", sockets)
                 .with("servers", servers(members, Target::server, ""))
                 .with("agents", servers(members, Target::agent, " tcp-ut 1s"));
     }
 
-    /** The text for the place {@code pooled}. */
-    public static String pooled(List<Target> members, String bind) {
-        return "\n"
-                + new Template("haproxy-pooled.cfg")
-                        .with("bind", bind)
-                        .with("admission", ADMISSION)
-                        .with("servers", servers(members, Target::pooler, ""))
-                        .text();
+    /**
+     * The part for the place {@code pooled}.
+     *
+     * @param members named as in the rest of the file, but with the hosts of their poolers
+     */
+    public static Template pooled(List<Target> members, String bind) {
+        return new Template("haproxy-pooled.cfg")
+                .with("bind", bind)
+                .with("servers", servers(members, Target::pooler, ""))
+                .with(
+                        "answering",
+                        members.stream()
+                                .map(member ->
+                                        "    http-request return status 200 if { var(txn.member) -m str %1$s } { srv_is_up(poolers/%1$s) }"
+                                                .formatted(member.name()))
+                                .collect(Collectors.joining("\n")));
     }
 
     /** The text for the place {@code tls}. */
@@ -104,36 +124,36 @@ public final class HaproxyFile {
                 cluster.layout().servingClients().stream()
                         .map(machine -> new Target(machine.name(), machine.address()))
                         .toList();
-        return plain(
-                        members,
-                        bind(cluster, Defaults.Choice.direct_address, 5000),
-                        bind(cluster, Defaults.Choice.direct_address, 5001),
-                        "/run/haproxy/" + cluster.name())
-                .with(
-                        "heading",
-                        "# HAProxy for the cluster "
-                                + cluster.name()
-                                + ". Copy this file and ca.crt to /etc/haproxy.\n# kumkictl rewrites it. To listen on another address, set haproxy_address in cluster.yml.")
-                .with(
-                        "global",
-                        """
-                            user haproxy
-                            group haproxy
-                            stats socket /run/haproxy/admin.sock mode 660 level admin
-                        """
-                                + (named ? NAME_SERVERS : ""))
-                .with("resolver", named ? resolver(cluster) : "")
-                .with("owner", " user haproxy")
-                .with("lag", cluster.clients().maxReadLag().map(lag -> "?lag=" + lag).orElse(""))
-                .with(
-                        "pooled",
-                        cluster.hasPoolers()
-                                ? pooled(
-                                        members,
-                                        bind(cluster, Defaults.Choice.pooler_address, 5002))
-                                : "")
-                .with("tls", tls("/etc/haproxy/ca.crt"))
-                .text();
+        Template file =
+                plain(
+                                members,
+                                bind(cluster, Defaults.Choice.direct_address, 5000),
+                                bind(cluster, Defaults.Choice.direct_address, 5001),
+                                "/run/haproxy/" + cluster.name())
+                        .with(
+                                "heading",
+                                "# HAProxy for the cluster "
+                                        + cluster.name()
+                                        + ". Copy this file and ca.crt to /etc/haproxy.\n# kumkictl rewrites it. To listen on another address, set haproxy_address in cluster.yml.")
+                        .with(
+                                "global",
+                                """
+                                    user haproxy
+                                    group haproxy
+                                    stats socket /run/haproxy/admin.sock mode 660 level admin
+                                """
+                                        + (named ? NAME_SERVERS : ""))
+                        .with("resolver", named ? resolver(cluster) : "")
+                        .with("owner", " user haproxy")
+                        .with(
+                                "lag",
+                                cluster.clients().maxReadLag().map(lag -> "?lag=" + lag).orElse(""))
+                        .with("tls", tls("/etc/haproxy/ca.crt"));
+        if (cluster.hasPoolers()) {
+            file.with(
+                    "pooled", pooled(members, bind(cluster, Defaults.Choice.pooler_address, 5002)));
+        }
+        return file.text();
     }
 
     /** Of a name with both families, HAProxy takes the one that its own machine probably has. */

@@ -33,6 +33,16 @@ public final class Template {
         return this;
     }
 
+    public Template with(String place, Template part) {
+        return with(place, textOf(part));
+    }
+
+    /** The text of a part of this file. Its open places get the values that this file has now. */
+    public String textOf(Template part) {
+        values.forEach(part.values::putIfAbsent);
+        return part.text();
+    }
+
     /** Fills all places in one pass, so that a value is never read as a place. */
     public String text() {
         try (InputStream in =

@@ -49,11 +49,17 @@ class ComposeHaproxyDocumentTest {
     @Test
     void theFileOfTheClusterIsUpToDate() throws IOException {
         List<HaproxyFile.Target> members = services("node", 4);
+        List<HaproxyFile.Target> poolers =
+                services("node", 3).stream()
+                        .map(node ->
+                                new HaproxyFile.Target(
+                                        node.name(), node.host().replace("node", "pooler")))
+                        .toList();
+        Template file = file("ha.yml", members);
         compare(
                 "haproxy.cfg",
                 members,
-                file("ha.yml", members)
-                        .with(
+                file.with(
                                 "tls",
                                 ".if defined(AGENTS_CA)\n"
                                         + HaproxyFile.tls("\"$AGENTS_CA\"")
@@ -61,7 +67,7 @@ class ComposeHaproxyDocumentTest {
                         .with(
                                 "pooled",
                                 "\n.if defined(POOLERS)"
-                                        + HaproxyFile.pooled(services("pooler", 3), ":5002")
+                                        + file.textOf(HaproxyFile.pooled(poolers, ":5002"))
                                         + ".endif"));
     }
 

@@ -55,6 +55,10 @@ class EarlierManualIT {
                             ALWAYS,
                             "HAProxy reads its own limit of connections"),
                     new Difference(
+                            "\\+haproxy (poolers |pooled_checks |pooled leads to _wait ).*",
+                            RENEWAL,
+                            "a pooler's sessions outlast a blackout"),
+                    new Difference(
                             "\\+file etc/systemd/system/etcd.service.d/peers.conf",
                             ALWAYS,
                             "etcd 3.6 has renamed a variable"));
