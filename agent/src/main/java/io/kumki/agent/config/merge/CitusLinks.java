@@ -16,15 +16,13 @@ import java.util.stream.Collectors;
  * The settings of Citus's connections between nodes: their TLS, and their time limits.
  *
  * <p>A machine that is switched off closes no connection, and Linux would wait about 15 minutes for
- * it. With these limits, each wait has ended when its group has a new primary.
+ * it. These limits outlast a short blackout. After a failover, the agent ends the writes that still
+ * wait for the old primary, so only reads wait for a limit.
  */
-record CitusLinks(Credentials superuser, Duration ttl, boolean fastFailover) {
+record CitusLinks(Credentials superuser, Duration ttl) {
 
     private static final String CONNINFO = "citus.node_conninfo";
     private static final String VERIFY_FULL = "verify-full";
-
-    /** A fast failover doesn't wait for the {@code ttl}, so Citus's own limits follow this one. */
-    private static final Duration FAST_TTL = Duration.ofSeconds(10);
 
     /**
      * Completes the user's {@code citus.node_conninfo} among the parameters, if there is one.
@@ -81,11 +79,10 @@ record CitusLinks(Credentials superuser, Duration ttl, boolean fastFailover) {
     /** The user's text stays as it is, so Citus reports a mistake in it as before. */
     private String text(Map<String, String> tls, String own) {
         Map<String, String> added = new LinkedHashMap<>(tls);
-        Duration failover = fastFailover && ttl.compareTo(FAST_TTL) > 0 ? FAST_TTL : ttl;
-        added.put("connect_timeout", Long.toString(seconds(failover, 2)));
-        added.put("tcp_user_timeout", Long.toString(1000 * seconds(failover, 2)));
-        added.put("keepalives_idle", Long.toString(seconds(failover, 6)));
-        added.put("keepalives_interval", Long.toString(seconds(failover, 12)));
+        added.put("connect_timeout", Long.toString(seconds(ttl, 2)));
+        added.put("tcp_user_timeout", Long.toString(1000 * seconds(ttl, 2)));
+        added.put("keepalives_idle", Long.toString(seconds(ttl, 6)));
+        added.put("keepalives_interval", Long.toString(seconds(ttl, 12)));
         added.put("keepalives_count", "4");
         return (added.entrySet().stream()
                                 .filter(pair -> !sets(own, pair.getKey()))

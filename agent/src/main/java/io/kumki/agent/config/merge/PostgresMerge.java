@@ -133,8 +133,7 @@ final class PostgresMerge {
                             parameters,
                             new CitusLinks(
                                     role(roles, "superuser"),
-                                    settings.timing().ttl(),
-                                    settings.fastFailover())));
+                                    settings.timing().ttl())));
         }
         Optional<ImageSetup.HbaFrame> frame =
                 node.image().flatMap(image -> image.hbaFrameUnder(settings));

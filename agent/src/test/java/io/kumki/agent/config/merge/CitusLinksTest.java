@@ -21,20 +21,6 @@ class CitusLinksTest {
             "connect_timeout=15 tcp_user_timeout=15000 keepalives_idle=5 keepalives_interval=2 keepalives_count=4";
 
     private final SortedMap<String, String> parameters = new TreeMap<>();
-    private boolean fastFailover;
-
-    @Test
-    void withFastFailoverNodesGiveUpSoonerButClientsKeepTheirTime() {
-        fastFailover = true;
-
-        assertThat(defaults(""))
-                .containsEntry("tcp_keepalives_idle", "15")
-                .hasEntrySatisfying(
-                        CONNINFO,
-                        text ->
-                                assertThat(text)
-                                        .contains("connect_timeout=5 tcp_user_timeout=5000"));
-    }
 
     @Test
     void theLimitsFollowTheTtlAndLeaveTheServersOwnFilesInForce() {
@@ -91,6 +77,6 @@ class CitusLinksTest {
                         Optional.empty(),
                         Optional.empty(),
                         new TreeMap<>(ConnInfo.parse(options).values()));
-        return new CitusLinks(superuser, Duration.ofSeconds(30), fastFailover).apply(parameters);
+        return new CitusLinks(superuser, Duration.ofSeconds(30)).apply(parameters);
     }
 }
