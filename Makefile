@@ -11,7 +11,7 @@ sim_args = $(if $(SEED),--seed $(SEED),--seeds $(SEEDS) --from $(FROM)) $(if $(M
 
 MINUTES ?= 10
 chaos_args = --minutes $(MINUTES) $(if $(SEED),--seed $(SEED)) $(if $(MODE),--mode $(MODE)) \
-    $(if $(INCIDENT_EVERY),--incident-every $(INCIDENT_EVERY)) $(if $(filter yes,$(PATRONI)),--patroni "$$(tools/deps/fetch-patroni4)")
+    $(if $(INCIDENT_EVERY),--incident-every $(INCIDENT_EVERY)) $(if $(filter yes,$(PATRONI)),--patroni "$$(tools/deps/fetch-patroni4)") $(ARGS)
 
 # KUBECONFIG counts only as an argument of make, because the environment's may name a production cluster.
 test_kubeconfig = $(if $(filter command line,$(origin KUBECONFIG)),$(KUBECONFIG))
@@ -52,7 +52,7 @@ sim: ## the simulation: SEEDS=2000 FROM=1, or SEED=17 for one with its trace; MO
 digest: ## checksums of the simulation's decisions; a change that only moves code keeps them
 	tools/test/run-simulation --digest 10 --mode all
 
-chaos: build ## faults for MINUTES=10 on hosts made of network namespaces, as root; SEED=, MODE=default, async, sync, strict, quorum, failsafe, fast, fast_quorum
+chaos: build ## faults for MINUTES=10 on hosts made of network namespaces, as root; SEED=, MODE=default, async, strict, quorum, lease
 	tools/deps/install chaos
 	tools/test/run-chaos $(chaos_args)
 

@@ -41,6 +41,23 @@ record AgentUsage(LocalCluster.Node node) {
         return cpuSeconds(proc("stat"), 11);
     }
 
+    /** Of the agent and its lease guard. Patroni has no guard. */
+    double cpuSecondsWithGuard() throws IOException {
+        double seconds = cpuSeconds();
+        for (ProcessHandle guard : ProcessHandle.allProcesses().filter(this::isGuard).toList()) {
+            seconds += cpuSeconds(Path.of("/proc/" + guard.pid() + "/stat"), 11);
+        }
+        return seconds;
+    }
+
+    private boolean isGuard(ProcessHandle process) {
+        return process.info()
+                .commandLine()
+                .filter(line ->
+                        line.contains("kumki-lease-guard ") && line.contains(" " + node.data()))
+                .isPresent();
+    }
+
     /** Of the programs that this JVM has started, and that have ended. */
     static double cpuSecondsOfChildren() throws IOException {
         return cpuSeconds(Path.of("/proc/self/stat"), 13);

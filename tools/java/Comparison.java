@@ -68,10 +68,10 @@ public class Comparison {
         for (int round = 1; ; round++) {
             LocalCluster before = start(args, args[3], "before-" + round);
             earlier.add(cpuMillis(before));
-            new Outages(before).configure(IdleBench.DEFAULT_TIMING);
+            new Outages(before).configure(IdleBench.DEFAULTS);
             LocalCluster now = start(args, args[0], "now-" + round);
             later.add(cpuMillis(now));
-            new Outages(now).configure(IdleBench.DEFAULT_TIMING);
+            new Outages(now).configure(IdleBench.DEFAULTS);
             if (round == COLD_STARTS) {
                 print("cold start, CPU ms of an agent", earlier, later);
                 return new Comparison(before, now);
@@ -101,14 +101,14 @@ public class Comparison {
             earlier.add((cpuMillis(before) - usedBefore) * 60 / seconds);
             later.add((cpuMillis(now) - usedNow) * 60 / seconds);
         }
-        print("idle agent, CPU ms per minute", earlier, later);
+        print("idle agent and guard, CPU ms/min", earlier, later);
     }
 
-    /** What the average agent has used since its start. */
+    /** What the average agent and its guard have used since their start. */
     private static double cpuMillis(LocalCluster cluster) throws Exception {
         double seconds = 0;
         for (LocalCluster.Node node : cluster.nodes) {
-            seconds += new AgentUsage(node).cpuSeconds();
+            seconds += new AgentUsage(node).cpuSecondsWithGuard();
         }
         return 1000 * seconds / cluster.nodes.size();
     }

@@ -9,17 +9,21 @@ import java.util.concurrent.TimeUnit;
 /** Measures what idle agents use. All clusters are measured at the same time. */
 final class IdleBench {
 
-    static final String DEFAULT_TIMING = "{\"ttl\":30,\"loop_wait\":10,\"retry_timeout\":10}";
+    /** Only in synchronous mode do the guards exchange packets. */
+    static final String DEFAULTS =
+            "{\"ttl\":30,\"loop_wait\":10,\"retry_timeout\":10,\"synchronous_mode\":true}";
 
     private IdleBench() {}
 
-    /** With the default timing. The first half of the time is the warm-up. */
+    /** With the default timing, in synchronous mode. The first half of the time is the warm-up. */
     static void measure(Map<String, LocalCluster> clusters, int seconds, Figures figures)
             throws Exception {
-        configure(clusters, DEFAULT_TIMING);
+        configure(clusters, DEFAULTS);
         TimeUnit.SECONDS.sleep(seconds / 2);
         sample(clusters, Math.ceilDiv(seconds, 2), figures);
-        configure(clusters, "{\"ttl\":20,\"loop_wait\":2,\"retry_timeout\":5}");
+        configure(
+                clusters,
+                "{\"ttl\":20,\"loop_wait\":2,\"retry_timeout\":5,\"synchronous_mode\":false}");
     }
 
     private static void configure(Map<String, LocalCluster> clusters, String json)
@@ -63,8 +67,8 @@ final class IdleBench {
         Map<String, Double> counters = new LinkedHashMap<>();
         for (LocalCluster.Node node : cluster.nodes) {
             counters.merge(
-                    "idle agent: CPU time per minute, ms",
-                    1000 * new AgentUsage(node).cpuSeconds(),
+                    "idle agent and guard: CPU time per minute, ms",
+                    1000 * new AgentUsage(node).cpuSecondsWithGuard(),
                     Double::sum);
         }
         try (var in =

@@ -4,6 +4,7 @@ package io.kumki.agent.chaos;
 enum BusyFault {
     DIES_IN_BULK_LOAD("the machine dies in a bulk load"),
     DIES("the machine dies"),
+    CUT_OFF("the machine reaches only its clients"),
     DIES_WITH_SLOW_STANDBY("the machine dies, and the synchronous standby replays slowly"),
     SESSION_KILLED("a session is killed"),
     POSTMASTER_KILLED("the postmaster is killed"),
@@ -20,6 +21,11 @@ enum BusyFault {
         return this == DIES_IN_BULK_LOAD || this == DIES || this == DIES_WITH_SLOW_STANDBY;
     }
 
+    /** The other members lose the machine, and with it etcd's leader. */
+    boolean losesMachine() {
+        return killsMachine() || this == CUT_OFF;
+    }
+
     boolean isPlanned() {
         return this == SWITCHOVER || this == RESTART;
     }
@@ -29,6 +35,9 @@ enum BusyFault {
         ChaosNode primary = cast.primary();
         if (killsMachine()) {
             return TableFault.PRIMARY_DIES.inject(cast);
+        }
+        if (this == CUT_OFF) {
+            return TableFault.CUT_OFF.inject(cast);
         }
         if (isPlanned()) {
             String path = this == RESTART ? "/restart" : "/switchover";

@@ -7,8 +7,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
-import java.time.LocalTime;
-import java.time.ZoneId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -23,8 +21,7 @@ import java.util.stream.DoubleStream;
 
 /**
  * Applies each {@link BusyFault} to a busy cluster, prints the table of docs/bench.md, and draws
- * its chart. With Patroni, the same run also measures that product, and Kumki without fast
- * failover.
+ * its chart. With Patroni, the same run also measures that product.
  */
 final class BusyTable {
 
@@ -43,17 +40,9 @@ final class BusyTable {
     }
 
     void run() throws SQLException, IOException {
-        if (options.mode().isFast()) {
-            measure(
-                    "Kumki with fast_failover",
-                    options.with("fast", options.mode(), Optional.empty(), List.of()));
-        }
-        Mode plain = options.mode().withoutFastFailover();
-        if (!options.mode().isFast() || options.patroni().isPresent()) {
-            measure("Kumki", options.with("plain", plain, Optional.empty(), List.of()));
-        }
+        measure(options.with("kumki", Optional.empty(), List.of()));
         if (options.patroni().isPresent()) {
-            measure("Patroni", options.with("patroni", plain, options.patroni(), List.of()));
+            measure(options.with("patroni", options.patroni(), List.of()));
         }
         print();
         if (!commits.isEmpty()) {
@@ -63,9 +52,15 @@ final class BusyTable {
         if (results.values().stream().flatMap(List::stream).anyMatch(one -> one.lostRows() > 0)) {
             throw new IllegalStateException("acknowledged rows are lost");
         }
+        if (results.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(one -> one.staleAnswers().orElse(0) > 0)) {
+            throw new IllegalStateException("a replaced primary answered queries");
+        }
     }
 
-    private void measure(String product, Options own) throws SQLException, IOException {
+    private void measure(Options own) throws SQLException, IOException {
+        String product = own.product();
         ChaosCluster cluster = new ChaosCluster(own);
         cluster.startForClients();
         ChaosNode first = cluster.awaitComplete();
@@ -80,7 +75,7 @@ final class BusyTable {
         for (BusyFault fault : busy.faults()) {
             for (int i = 0; i < busy.samples(); i++) {
                 TableFault.Cast cast = settle(cluster, fault);
-                String began = "%tT".formatted(LocalTime.now(ZoneId.systemDefault()));
+                String began = ChaosCluster.clock();
                 Extra extra =
                         fault.killsMachine() && !extras.isEmpty() ? extras.remove() : Extra.NOTHING;
                 BusyTrial.Sample sample = new BusyTrial(fault, cast, own).run(extra);
@@ -114,7 +109,7 @@ final class BusyTable {
                     "the replay of " + standby.name, LIMIT, () -> hasReplayed(standby, end));
             checkpoint(standby);
         }
-        if (fault.killsMachine()) {
+        if (fault.losesMachine()) {
             cluster.moveEtcdLeaderTo(primary.name);
         }
         return TableFault.Cast.of(cluster);
@@ -139,11 +134,11 @@ final class BusyTable {
 
     private void print() {
         System.out.println(
-                "| Event | Product | No writes, s | Estimate, s | Protected again, s | Rejoined, s | Missing segments | Lost rows | WAL, MB/s | Archive, MB/s |");
-        System.out.println("|---|---|---|---|---|---|---|---|---|---|");
+                "| Event | Product | No writes, s | Estimate, s | Protected again, s | Rejoined, s | Missing segments | Lost rows | Stale answers | WAL, MB/s | Archive, MB/s |");
+        System.out.println("|---|---|---|---|---|---|---|---|---|---|---|");
         results.forEach((row, samples) ->
                 System.out.printf(
-                        "| %s | %s | %s | %s | %s | %s | %d | %d | %s | %s |%n",
+                        "| %s | %s | %s | %s | %s | %s | %d | %d | %s | %s | %s |%n",
                         row.fault().title,
                         row.product(),
                         figure(samples, one -> seconds(one.withoutWrites())),
@@ -152,6 +147,7 @@ final class BusyTable {
                         figure(samples, one -> seconds(one.rejoined())),
                         samples.stream().mapToLong(BusyTrial.Sample::missing).max().orElseThrow(),
                         samples.stream().mapToLong(BusyTrial.Sample::lostRows).sum(),
+                        FaultTable.sum(samples.stream().map(BusyTrial.Sample::staleAnswers)),
                         figure(samples, BusyTrial.Sample::walRate),
                         figure(samples, BusyTrial.Sample::archiveRate)));
     }

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalDouble;
+import java.util.OptionalInt;
 import java.util.Set;
 
 /** One event in a busy cluster, once. */
@@ -24,8 +25,9 @@ final class BusyTrial {
 
     /**
      * @param unprotected from the first write until the key {@code sync} has a standby for good
-     * @param rejoined from the boot, or else from the first write, until both standbys stream
+     * @param rejoined from the boot, or else from the first write, until all standbys stream
      * @param missing segments that the successor has and the archive lacks
+     * @param staleAnswers counted only if the primary is cut off
      * @param estimate what the primary had announced, in seconds
      * @param walRate of the bulk load, in MB/s
      * @param archiveRate meanwhile
@@ -37,6 +39,7 @@ final class BusyTrial {
             Duration rejoined,
             long missing,
             long lostRows,
+            OptionalInt staleAnswers,
             OptionalDouble estimate,
             double walRate,
             double archiveRate,
@@ -87,7 +90,9 @@ final class BusyTrial {
         ChaosNode primary = cast.primary();
         Process brake = fault == BusyFault.DIES_WITH_SLOW_STANDBY ? slowReplay() : null;
         try (ChaosHaproxy haproxy = new ChaosHaproxy(cast.primaryFirst());
-                BusyLoad load = new BusyLoad(haproxy, options.home())) {
+                BusyLoad load = new BusyLoad(haproxy, options.home());
+                Readers readers =
+                        new Readers(fault == BusyFault.CUT_OFF ? cluster.nodes : List.of())) {
             Client probe = Client.jdbc(haproxy.jdbcUrl(ChaosHaproxy.FIRST));
             Runnable hurry = fault.isPlanned() ? repository.slowDown() : () -> {};
             Progress before = Progress.of(primary);
@@ -115,7 +120,7 @@ final class BusyTrial {
             Optional.ofNullable(brake).ifPresent(Process::destroy);
             long missing = 0;
             long bootNanos = resumedNanos;
-            if (fault.killsMachine()) {
+            if (fault.losesMachine()) {
                 missing = missingWithoutOldPrimary();
                 restore.ifPresent(Runnable::run);
                 undo.run();
@@ -146,6 +151,7 @@ final class BusyTrial {
                     rejoined,
                     missing,
                     probe.commits().stream().filter(one -> !rows.contains(one.id())).count(),
+                    readers.staleInFailover(),
                     estimate,
                     after.perSecond(after.walBytes() - before.walBytes(), before),
                     after.perSecond(after.archivedBytes() - before.archivedBytes(), before),
@@ -181,7 +187,7 @@ final class BusyTrial {
         if (fault.isPlanned()) {
             return OptionalDouble.empty();
         }
-        String event = fault.killsMachine() ? "failover" : "crash";
+        String event = fault.losesMachine() ? "failover" : "crash";
         JsonNode seconds =
                 ChaosEtcd.parse(cast.primary().body("/patroni?fresh=true"))
                         .at("/estimated_seconds/" + event);
@@ -255,7 +261,7 @@ final class BusyTrial {
 
     /** Patroni doesn't end the sessions that outlive their postmaster, so it may need a reboot. */
     private Duration awaitRejoin(long bootNanos) {
-        boolean rejoins = ChaosCluster.await(REJOIN_LIMIT, this::bothStream);
+        boolean rejoins = ChaosCluster.await(REJOIN_LIMIT, this::allStream);
         Duration time = Duration.ofNanos(System.nanoTime() - bootNanos);
         if (!rejoins && cast.primary().runsPatroni()) {
             System.out.println(cast.primary().name + " doesn't rejoin, and is rebooted");
@@ -263,17 +269,17 @@ final class BusyTrial {
             cluster.etcd.forEach(ChaosEtcd::start);
             cluster.nodes.forEach(ChaosNode::start);
         }
-        ChaosCluster.require("two streaming standbys", LIMIT, this::bothStream);
+        ChaosCluster.require("streaming standbys", LIMIT, this::allStream);
         return time;
     }
 
-    private boolean bothStream() {
+    private boolean allStream() {
         return cluster.leader()
                 .filter(leader ->
                         ChaosEtcd.parse(leader.body("/patroni?fresh=true"))
                                 .path("replication")
                                 .findValuesAsText("state")
-                                .equals(Collections.nCopies(2, "streaming")))
+                                .equals(Collections.nCopies(cluster.nodes.size() - 1, "streaming")))
                 .isPresent();
     }
 

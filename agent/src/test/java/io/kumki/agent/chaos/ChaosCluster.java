@@ -13,6 +13,8 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.time.LocalTime;
+import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -23,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /** The nodes of a {@link ChaosLayout} and three etcd members, each on its host. */
 final class ChaosCluster {
@@ -101,6 +104,21 @@ final class ChaosCluster {
                             .forEach(member -> member.handOverTo(local));
                     return local.leads() && etcd.stream().allMatch(ChaosEtcd::hasLeader);
                 });
+    }
+
+    /** The time of day, as the logs have it. */
+    static String clock() {
+        return "%tT".formatted(LocalTime.now(ZoneId.systemDefault()));
+    }
+
+    /** Leaves this node only its clients, and returns what heals that. */
+    Runnable leaveOnlyClients(ChaosNode node) {
+        return hosts.cutOff(
+                node.name,
+                Stream.concat(options.layout().members.stream(), options.etcdHosts().stream())
+                        .distinct()
+                        .filter(host -> !host.equals(node.name))
+                        .toList());
     }
 
     static String load() throws IOException {

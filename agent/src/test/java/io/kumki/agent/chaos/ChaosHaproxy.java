@@ -4,6 +4,9 @@ import io.kumki.ctl.setup.HaproxyFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 
 /** HAProxy on the clients' host, with {@code kumkictl init}'s file without TLS. */
@@ -47,6 +50,21 @@ final class ChaosHaproxy implements AutoCloseable {
 
     String jdbcUrl(int port) {
         return "jdbc:postgresql://" + address + ":" + port + "/postgres?sslResponseTimeout=65000";
+    }
+
+    /** Returns the URL of the first port, once that leads to a primary. */
+    String awaitPrimary() {
+        ChaosCluster.require(
+                "a primary behind HAProxy", Duration.ofSeconds(60), this::reachesPrimary);
+        return jdbcUrl(FIRST);
+    }
+
+    private boolean reachesPrimary() {
+        try (Connection connection = Client.connect(jdbcUrl(FIRST) + "&targetServerType=primary")) {
+            return connection.isValid(1);
+        } catch (SQLException _) {
+            return false; // HAProxy is still starting, or hasn't checked yet
+        }
     }
 
     @Override

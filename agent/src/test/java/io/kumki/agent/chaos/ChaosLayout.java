@@ -9,6 +9,8 @@ import java.util.stream.Stream;
 @SuppressWarnings("ImmutableEnumChecker") // the collections are unmodifiable
 enum ChaosLayout {
     NO_SITES(List.of("n1", "n2", "n3"), List.of("n1", "n2", "n3"), Map.of()),
+    /** Two members and a witness, without sites. */
+    TWO_MEMBERS(List.of("n1", "n2"), List.of("n1", "n2", "e1"), Map.of()),
     THREE_ZONES(
             List.of("n1", "n2", "n3"),
             List.of("n1", "n2", "n3"),
@@ -33,6 +35,10 @@ enum ChaosLayout {
         this.members = members;
         this.etcdHosts = etcdHosts;
         this.sites = sites;
+    }
+
+    boolean hasSites() {
+        return !sites.isEmpty();
     }
 
     Optional<String> site(String host) {

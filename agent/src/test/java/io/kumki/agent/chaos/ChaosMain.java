@@ -3,6 +3,8 @@ package io.kumki.agent.chaos;
 import io.kumki.agent.chaos.Checker.Findings;
 import io.kumki.agent.chaos.Checker.Table;
 import io.kumki.agent.chaos.Faults.Injected;
+import io.kumki.agent.chaos.StaleAnswers.Answer;
+import io.kumki.agent.chaos.StaleAnswers.Stale;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -15,9 +17,12 @@ import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Random;
 import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Runs a cluster under faults for some minutes and gives a verdict; exits with 1 when something was
@@ -41,6 +46,7 @@ public final class ChaosMain {
     private final ChaosCluster cluster;
     private final Incidents incidents;
     private final Journal journal = new Journal();
+    private final Excuses excuses;
     private final DataWatch data;
     private final PrintWriter log;
     private final List<String> violations = new ArrayList<>();
@@ -54,6 +60,7 @@ public final class ChaosMain {
     private ChaosMain(Options options) throws IOException {
         this.options = options;
         this.cluster = new ChaosCluster(options);
+        this.excuses = new Excuses(cluster.hosts.freezer);
         this.incidents = new Incidents(cluster, options.seed(), this::say);
         this.data =
                 new DataWatch(
@@ -97,10 +104,8 @@ public final class ChaosMain {
                 new FaultTable(options).run();
             } else if (options.busy().isPresent()) {
                 new BusyTable(options).run();
-            } else if (options.strain().isPresent()) {
-                new Strain(options).run();
             } else {
-                new HarmlessFaults(options).run();
+                new OrdinaryDay(options).run();
             }
             return 0;
         } catch (IllegalStateException | SQLException | IOException broken) {
@@ -116,6 +121,7 @@ public final class ChaosMain {
                         .formatted(options.seed(), mode, options.time().toMillis() / 60e3));
         cluster.start();
         ChaosNode leader = cluster.leader().orElseThrow();
+        ChaosCluster.await(PATIENCE, () -> cluster.hasSuccessor(leader));
         ChaosCluster.execute(
                 leader,
                 "CREATE TABLE chaos (id bigint PRIMARY KEY, server text NOT NULL, mark text NOT"
@@ -124,23 +130,30 @@ public final class ChaosMain {
         Writers writers = new Writers(cluster, journal, mark);
         begin = System.nanoTime();
         writers.start();
+        Readers readers = new Readers(cluster.nodes);
         data.start();
         serviceBack("at the start", begin);
 
-        if (options.mode().isFast()) {
+        if (options.freesKey()) {
             new LeaderKey(cluster)
-                    .freeAtRandom(new Random(options.seed()), () -> inRound, this::say);
+                    .freeAtRandom(new Random(options.seed()), () -> inRound, this::keyFreed);
         }
         faults();
         boolean whole = ChaosCluster.await(WHOLE, this::wholeWithAgents);
         say(whole ? "all healed, one leads and two stream" : "NOT WHOLE AGAIN");
         long end = System.nanoTime();
+        readers.close();
         writers.stop();
         if (!whole) {
             violations.add("not whole again " + WHOLE.toSeconds() + " s after the last fault");
             say(cluster.describe());
         }
-        verdict(mark, end);
+        verdict(mark, end, readers.answers());
+    }
+
+    private void keyFreed(String leader) {
+        excuses.keyFreed(leader, ChaosNode.shortTtl(options));
+        say("    the leader key of %s is freed".formatted(leader));
     }
 
     private boolean wholeWithAgents() {
@@ -151,7 +164,7 @@ public final class ChaosMain {
 
     private void faults() {
         Random random = new Random(options.seed());
-        Faults injector = new Faults(cluster, this::say);
+        Faults injector = new Faults(cluster, excuses, this::say);
         long deadline = begin + options.time().toNanos();
         while (System.nanoTime() - deadline < 0) {
             rounds++;
@@ -250,7 +263,7 @@ public final class ChaosMain {
                 });
     }
 
-    private void verdict(String mark, long end) throws SQLException {
+    private void verdict(String mark, long end, List<Answer> reads) throws SQLException {
         ChaosNode leader =
                 cluster.leader()
                         .orElseThrow(() -> new IllegalStateException("nobody leads at the end"));
@@ -283,6 +296,7 @@ public final class ChaosMain {
         say(
                 "    intervals with two primaries: %d (must be 0); answers that were on their way: %d"
                         .formatted(found.doublePrimaries().size(), found.lateAnswers()));
+        checkAnswers(reads);
         say("    members whose data was removed: %d (must be 0)".formatted(data.removed().size()));
         say(
                 "    longest time without an acknowledgement: %.1f s, from t+%.1f s"
@@ -292,13 +306,28 @@ public final class ChaosMain {
         say(
                 violations.isEmpty()
                         ? "all held"
-                        : "VIOLATED; again with: make chaos MODE=%s SEED=%d MINUTES=%s INCIDENT_EVERY=%d%s"
-                                .formatted(
-                                        options.mode().name().toLowerCase(Locale.ROOT),
-                                        options.seed(),
-                                        options.time().toMillis() / 60e3,
-                                        options.incidentEvery(),
-                                        options.patroni().isPresent() ? " PATRONI=yes" : ""));
+                        : "VIOLATED; the same options with the seed %d repeat these faults"
+                                .formatted(options.seed()));
+    }
+
+    private void checkAnswers(List<Answer> reads) {
+        List<Answer> answers = Stream.concat(reads.stream(), journal.answers().stream()).toList();
+        Map<Boolean, List<Stale>> byExcuse =
+                StaleAnswers.find(answers, excuses.all()).stream()
+                        .collect(Collectors.partitioningBy(stale -> stale.excuse().isPresent()));
+        List<Stale> stale = byExcuse.getOrDefault(false, List.of());
+        List<Stale> excused = byExcuse.getOrDefault(true, List.of());
+        say(
+                "    reads that a primary answered: %d; stale answers: %d (must be 0), and %d with an excuse"
+                        .formatted(
+                                reads.size(),
+                                StaleAnswers.count(stale),
+                                StaleAnswers.count(excused)));
+        excused.forEach(one -> say("        " + one.describe(begin)));
+        stale.forEach(one -> violations.add("stale answers: " + one.describe(begin)));
+        if (reads.isEmpty()) {
+            violations.add("no primary answered a read");
+        }
     }
 
     /** What the leader has its standbys have too, once they have caught up. */

@@ -57,11 +57,16 @@ final class ChaosNode {
     /** A fault keeps it down: nobody starts its agent meanwhile. */
     volatile boolean down;
 
+    /** What its next agent runs. */
+    Path distribution;
+
     ChaosNode(String name, Hosts hosts, Options options) {
         Path home = options.home();
         this.name = name;
         this.hosts = hosts;
         this.options = options;
+        this.distribution =
+                options.day().flatMap(Options.Day::upgradeFrom).orElse(options.distribution());
         this.directory = home.resolve(name);
         this.dataVolume =
                 Optional.of(directory.resolve("disk"))
@@ -104,7 +109,7 @@ final class ChaosNode {
             postgresql:
         %13$s
               parameters:
-                max_connections: 200
+                max_connections: %16$d
           initdb:
             - encoding: UTF8
             - no-sync
@@ -131,7 +136,7 @@ final class ChaosNode {
                         .formatted(
                                 name,
                                 address(),
-                                (mode.settings + options.layout().settings())
+                                (mode.settings + options.settings() + options.layout().settings())
                                         .indent(4)
                                         .stripTrailing(),
                                 data,
@@ -150,7 +155,8 @@ final class ChaosNode {
                                 smallest ? "" : REJOINS.indent(6).stripTrailing(),
                                 (smallest ? ACCESS.indent(2) : "    - data-checksums")
                                         .stripTrailing(),
-                                smallest ? "" : ACCESS.indent(2).stripTrailing())
+                                smallest ? "" : ACCESS.indent(2).stripTrailing(),
+                                options.day().isPresent() ? DayLoads.MAX_CONNECTIONS : 200)
                 + (options.busy().isPresent()
                         ? BusyRepository.of(options).prepare(this, directory)
                         : "")
@@ -179,21 +185,23 @@ final class ChaosNode {
                         .formatted(directory)
                 : """
                 unix_socket_directories: ''
-                fsync: "off"
+                fsync: "%s"
                 shared_buffers: 16MB
                 wal_keep_size: 64MB
-                """;
+                """
+                        .formatted(options.day().isPresent() ? "on" : "off");
     }
 
     private String timing() {
-        if (options.harmless() > 0) {
-            // only a fast failover can cost the key then, even if an agent starts slowly
-            return "ttl: 120\ncrash_loop_limit: 0\nprimary_start_timeout: 30";
-        }
-        return options.usesDefaults()
+        return options.isTrial()
                 ? "ttl: 30"
                 : "ttl: %d\nloop_wait: 1\nretry_timeout: 3\nprimary_start_timeout: 30"
-                        .formatted(options.patroni().isPresent() ? PATRONI_MINIMUM_TTL : TTL);
+                        .formatted(shortTtl(options).toSeconds());
+    }
+
+    /** The lease in a run with random faults. */
+    static Duration shortTtl(Options options) {
+        return Duration.ofSeconds(options.patroni().isPresent() ? PATRONI_MINIMUM_TTL : TTL);
     }
 
     static Path binDir() {
@@ -214,7 +222,7 @@ final class ChaosNode {
     private Path program() {
         return runsPatroni()
                 ? options.patroni().orElseThrow().resolve("bin/patroni")
-                : options.distribution().resolve("bin/kumki");
+                : distribution.resolve("bin/kumki");
     }
 
     String address() {
@@ -319,8 +327,11 @@ final class ChaosNode {
                 .anyMatch(pid -> Hosts.read(pid, "cmdline").contains("pgbouncer.ini"));
     }
 
+    /** With an option, the same program copies a log or times the pooler. */
     Optional<Long> guard() {
-        return hosts.processes(name, "kumki-lease-gua").stream().findFirst();
+        return hosts.processes(name, "kumki-lease-gua").stream()
+                .filter(pid -> !Hosts.read(pid, "cmdline").contains(" --"))
+                .findFirst();
     }
 
     /** The status code; 0 where nobody answers in time. */

@@ -3,14 +3,14 @@ package io.kumki.agent.chaos;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.time.LocalTime;
-import java.time.ZoneId;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Random;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -44,20 +44,15 @@ final class FaultTable {
                     table.faults().stream().filter(fault -> fault.layout == layout).toList();
             if (table.samples() > 0 && !faults.isEmpty()) {
                 measure(
-                        options.with(layout.name(), options.mode(), Optional.empty(), faults),
+                        options.with(layout.name(), Optional.empty(), faults),
                         table.samples(),
                         kumki);
             }
         }
         for (TableFault fault : table.faults()) {
-
             if (options.patroni().isPresent() && fault.appliesToPatroni()) {
                 measure(
-                        options.with(
-                                "patroni-" + fault.name(),
-                                options.mode(),
-                                options.patroni(),
-                                List.of(fault)),
+                        options.with("patroni-" + fault.name(), options.patroni(), List.of(fault)),
                         1,
                         patroni);
             }
@@ -68,6 +63,11 @@ final class FaultTable {
                 .anyMatch(sample -> sample.lostRows() > 0)) {
             throw new IllegalStateException("acknowledged rows are lost");
         }
+        if (kumki.values().stream()
+                .flatMap(List::stream)
+                .anyMatch(sample -> sample.staleAnswers().orElse(0) > 0)) {
+            throw new IllegalStateException("a replaced primary answered queries");
+        }
     }
 
     private void measure(Options with, int samples, Map<Row, List<TableTrial.Sample>> results)
@@ -77,7 +77,7 @@ final class FaultTable {
             cluster.startForClients();
             for (TableFault fault : with.table().orElseThrow().faults()) {
                 for (int i = 0; i < samples; i++) {
-                    String began = "%tT".formatted(LocalTime.now(ZoneId.systemDefault()));
+                    String began = ChaosCluster.clock();
                     System.out.printf("%s %s begins%n", began, fault);
                     for (TableTrial.Sample sample : trial(cluster, fault)) {
                         results.computeIfAbsent(
@@ -85,11 +85,7 @@ final class FaultTable {
                                 .add(sample);
                         System.out.printf(
                                 "%s %s, %s: %s; load %s%n",
-                                began,
-                                with.patroni().isPresent() ? "Patroni" : "Kumki",
-                                fault,
-                                sample,
-                                ChaosCluster.load());
+                                began, with.product(), fault, sample, ChaosCluster.load());
                     }
                 }
             }
@@ -113,8 +109,8 @@ final class FaultTable {
 
     private void print() {
         System.out.println(
-                "| Fault | Kumki: no writes, s | `/primary` wrong, s | verdict wrong, s | lost rows | Patroni: no writes, s | `/primary` wrong, s | lost rows |");
-        System.out.println("|---|---|---|---|---|---|---|---|");
+                "| Fault | Kumki: no writes, s | `/primary` wrong, s | verdict wrong, s | lost rows | stale answers | Patroni: no writes, s | `/primary` wrong, s | lost rows |");
+        System.out.println("|---|---|---|---|---|---|---|---|---|");
         for (Row row : (kumki.isEmpty() ? patroni : kumki).keySet()) {
             List<TableTrial.Sample> ours = kumki.getOrDefault(row, List.of());
             List<TableTrial.Sample> theirs = patroni.getOrDefault(row, List.of());
@@ -126,6 +122,11 @@ final class FaultTable {
                                     direct ? median(ours, TableTrial.Sample::primaryWrong) : "",
                                     direct ? median(ours, TableTrial.Sample::verdictWrong) : "",
                                     lost(ours),
+                                    direct
+                                            ? sum(
+                                                    ours.stream()
+                                                            .map(TableTrial.Sample::staleAnswers))
+                                            : "",
                                     median(theirs, TableTrial.Sample::withoutWrites),
                                     direct ? median(theirs, TableTrial.Sample::primaryWrong) : "",
                                     lost(theirs))
@@ -153,6 +154,12 @@ final class FaultTable {
         return time.plusSeconds(2).compareTo(TableTrial.CUT_OFF_AT) > 0
                 ? "over " + TableTrial.CUT_OFF_AT.toSeconds()
                 : String.format(Locale.ROOT, "%.1f", time.toMillis() / 1e3);
+    }
+
+    /** Empty if no sample has a count. */
+    static String sum(Stream<OptionalInt> counts) {
+        int[] known = counts.flatMapToInt(OptionalInt::stream).toArray();
+        return known.length == 0 ? "" : String.valueOf(Arrays.stream(known).sum());
     }
 
     private static String lost(List<TableTrial.Sample> samples) {

@@ -22,16 +22,27 @@ final class Faults {
      * @param text what and where
      * @param heal ends it
      */
-    record Injected(String text, Runnable heal) {}
+    record Injected(String text, Runnable heal) {
+        Injected and(Injected other) {
+            return new Injected(
+                    text + ", and " + other.text,
+                    () -> {
+                        heal.run();
+                        other.heal.run();
+                    });
+        }
+    }
 
     private final ChaosCluster cluster;
     private final Hosts hosts;
+    private final Excuses excuses;
     private final Consumer<String> say;
 
     /**
      * @param say takes what is worth a line while a fault is ended
      */
-    Faults(ChaosCluster cluster, Consumer<String> say) {
+    Faults(ChaosCluster cluster, Excuses excuses, Consumer<String> say) {
+        this.excuses = excuses;
         this.cluster = cluster;
         this.say = say;
         this.hosts = cluster.hosts;
@@ -50,6 +61,14 @@ final class Faults {
                 peers.addAll(ChaosEtcd.NAMES);
                 yield cut(node, peers, "the other nodes and etcd", plan.direction());
             }
+            case CUT_AND_FREEZE_AGENT -> {
+                ChaosNode node = cluster.withKumki(node(plan));
+                yield leaveOnlyClients(node).and(freezeAgent(node));
+            }
+            case CUT_AND_KILL_AGENT -> {
+                ChaosNode node = cluster.withKumki(node(plan));
+                yield leaveOnlyClients(node).and(endAgent(node, "KILL"));
+            }
             case UNPLUG -> {
                 String host = node(plan).name;
                 hosts.unplug(host);
@@ -64,10 +83,7 @@ final class Faults {
                         () -> hosts.lose(host, "0.25", false));
             }
             case CUT_ETCD_MEMBER -> cutEtcd(etcd(plan), plan.direction());
-            case FREEZE_AGENT -> {
-                ChaosNode node = cluster.withKumki(node(plan));
-                yield freeze(node.agent().map(Process::pid), "agent of " + node.name);
-            }
+            case FREEZE_AGENT -> freezeAgent(cluster.withKumki(node(plan)));
             case FREEZE_POSTMASTER -> {
                 ChaosNode node = node(plan);
                 yield freeze(node.postmaster(), "postmaster of " + node.name);
@@ -76,12 +92,7 @@ final class Faults {
                 ChaosEtcd member = etcd(plan);
                 yield freeze(member.pid(), "etcd member " + member.name);
             }
-            case FREEZE_HOST -> {
-                String host = cluster.withKumki(node(plan)).name;
-                hosts.freeze(host);
-                yield new Injected(
-                        "freeze everything on " + host + " (SIGSTOP)", () -> hosts.thaw(host));
-            }
+            case FREEZE_HOST -> freezeHost(cluster.withKumki(node(plan)), plan.direction());
             case KILL_AGENT -> endAgent(cluster.withKumki(node(plan)), "KILL");
             case KILL_POSTMASTER -> {
                 ChaosNode node = node(plan);
@@ -93,7 +104,10 @@ final class Faults {
             }
             case KILL_GUARD -> {
                 ChaosNode node = node(plan);
-                yield signal("KILL", node.guard(), "the lease guard of " + node.name);
+                Optional<Long> guard = node.guard();
+                Injected killed = signal("KILL", guard, "the lease guard of " + node.name);
+                guard.ifPresent(pid -> excuses.guardKilled(node, pid));
+                yield killed;
             }
             case KILL_ETCD -> endEtcd(List.of(etcd(plan)), "KILL");
             case KILL_ALL_ETCD -> endEtcd(cluster.etcd, "KILL");
@@ -149,14 +163,31 @@ final class Faults {
         };
     }
 
-    private static Injected freeze(Optional<Long> pid, String what) {
+    private Injected leaveOnlyClients(ChaosNode node) {
+        return new Injected(
+                node.name + " reaches only its clients", cluster.leaveOnlyClients(node));
+    }
+
+    private Injected freezeAgent(ChaosNode node) {
+        return freeze(node.agent().map(Process::pid), "agent of " + node.name);
+    }
+
+    /** The kernel of a paused container still answers, and that of a paused machine doesn't. */
+    private Injected freezeHost(ChaosNode node, Direction direction) {
+        boolean container = direction == Direction.IN;
+        Runnable thaw = container ? hosts.freeze(node.name) : hosts.pause(node.name);
+        return new Injected(
+                "pause the %s of %s".formatted(container ? "container" : "machine", node.name),
+                () -> excuses.wake(node, thaw));
+    }
+
+    private Injected freeze(Optional<Long> pid, String what) {
         if (pid.isEmpty()) {
             return new Injected("freeze the " + what + ": it doesn't run", () -> {});
         }
-        Hosts.signal("STOP", pid.get());
         return new Injected(
-                "freeze the %s (SIGSTOP %d)".formatted(what, pid.get()),
-                () -> Hosts.signal("CONT", pid.get()));
+                "freeze the %s (%d)".formatted(what, pid.get()),
+                hosts.freezer.freeze(() -> List.of(pid.get())));
     }
 
     private static Injected signal(String signal, Optional<Long> pid, String what) {
@@ -183,7 +214,7 @@ final class Faults {
     private void awaitEnd(ChaosNode node) {
         Process agent = node.agent().orElseThrow();
         try {
-            Hosts.signal("CONT", agent.pid());
+            hosts.freezer.thaw(agent.pid());
             if (!agent.waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
                 say.accept(
                         "the agent of %s doesn't end within %d s; killed"
@@ -212,7 +243,7 @@ final class Faults {
                 });
     }
 
-    private static Injected endEtcd(List<ChaosEtcd> members, String signal) {
+    private Injected endEtcd(List<ChaosEtcd> members, String signal) {
         Map<ChaosEtcd, Long> ended = new LinkedHashMap<>();
         for (ChaosEtcd member : members) {
             member.pid().ifPresent(pid -> ended.put(member, pid));
@@ -223,7 +254,7 @@ final class Faults {
                 "SIG%s to etcd member %s".formatted(signal, names),
                 () ->
                         ended.forEach((member, pid) -> {
-                            Hosts.signal("CONT", pid); // another fault may have frozen it
+                            hosts.freezer.thaw(pid); // another fault may have frozen it
                             ChaosCluster.await(
                                     STOP_LIMIT, () -> !member.pid().equals(Optional.of(pid)));
                             member.start();

@@ -25,8 +25,7 @@ record GeneratedUrls(String file) {
                 "--clients",
                 "10.77.0.0/24",
                 "--no-backups",
-                "--pooler=transaction",
-                "--fast-failover");
+                "--pooler=transaction");
         return new GeneratedUrls(
                 Files.readString(options.home().resolve("generated/clients/connections.env")));
     }

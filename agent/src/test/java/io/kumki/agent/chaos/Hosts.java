@@ -11,7 +11,6 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -22,9 +21,6 @@ final class Hosts {
 
     private static final List<String> AS_POSTGRES =
             List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups");
-
-    /** A host whose processes fork while they are signalled is looked at again, so often. */
-    private static final int SWEEPS = 100;
 
     private static final Duration POWER_OFF_LIMIT = Duration.ofSeconds(30);
 
@@ -37,10 +33,12 @@ final class Hosts {
         BOTH
     }
 
+    final Freezer freezer;
     private final String prefix;
 
     Hosts(int slot) {
         prefix = "kumki-chaos" + slot + "-";
+        freezer = new Freezer(prefix + "frozen");
     }
 
     static String address(String host) {
@@ -94,6 +92,12 @@ final class Hosts {
 
     void cut(String host, List<String> peers, Direction direction) {
         rules(host, "-I", peers, direction);
+    }
+
+    /** Cuts both ways, and returns what heals it. */
+    Runnable cutOff(String host, List<String> peers) {
+        cut(host, peers, Direction.BOTH);
+        return () -> heal(host, peers, Direction.BOTH);
     }
 
     void heal(String host, List<String> peers, Direction direction) {
@@ -187,28 +191,59 @@ final class Hosts {
      * A process leaves the list of its host with its first thread, but its files stay open until
      * the last one ends.
      */
-    private static boolean hasEnded(long pid) {
+    static boolean hasEnded(long pid) {
         String status = read(pid, "status");
         return status.isEmpty()
                 || (status.contains("State:\tZ") && status.contains("Threads:\t1\n"));
     }
 
-    /** Stops everything on a host, as a hypervisor does. */
-    void freeze(String host) {
-        for (int i = 0; i < SWEEPS; i++) {
-            List<Long> running =
-                    processes(host).stream().filter(pid -> "RSD".contains(state(pid))).toList();
-            if (running.isEmpty()) {
-                return;
-            }
-            running.forEach(pid -> signal("STOP", pid));
-            pause();
-        }
-        throw new IllegalStateException(host + " can't be frozen: " + processes(host));
+    /** Freezes every process of a host, whose kernel still answers. Returns what thaws them. */
+    Runnable freeze(String host) {
+        return freezer.freeze(() -> processes(host));
     }
 
-    void thaw(String host) {
-        processes(host).forEach(pid -> signal("CONT", pid));
+    /** Stops a host with its kernel's network, as a hypervisor does. Returns what wakes it. */
+    Runnable pause(String host) {
+        Runnable thaw = freeze(host);
+        Runnable reconnect = blackOut(host);
+        return () -> {
+            reconnect.run();
+            thaw.run();
+        };
+    }
+
+    /** The switch loses this host's packets, so no sender gets an error. Returns what ends that. */
+    Runnable blackOut(String host) {
+        onSwitch(host, "nomaster");
+        return () -> onSwitch(host, "master", "br0");
+    }
+
+    /** The same for all hosts, including that of the clients and HAProxy. */
+    Runnable blackOutAll() {
+        onSwitch("br0", "down");
+        return () -> onSwitch("br0", "up");
+    }
+
+    private void onSwitch(String device, String... change) {
+        List<String> command = new ArrayList<>(inside("switch"));
+        command.addAll(List.of("ip", "link", "set", "dev", device));
+        command.addAll(Arrays.asList(change));
+        run(command);
+    }
+
+    /** Builds a C program of {@code tools/test}. */
+    static void compile(String name, String program, String... libraries) {
+        Stream<String> gcc =
+                Stream.of(
+                        "gcc",
+                        "-O2",
+                        "-Wall",
+                        "-Wextra",
+                        "-Werror",
+                        "-o",
+                        program,
+                        "tools/test/" + name + ".c");
+        run(Stream.concat(gcc, Stream.of(libraries)).toList());
     }
 
     /** To one that has ended already does nothing. */
@@ -236,36 +271,25 @@ final class Hosts {
         }
     }
 
-    private static String state(long pid) {
-        String stat = read(pid, "stat");
-        int end = stat.lastIndexOf(')');
-        return end < 0 ? "gone" : stat.substring(end + 2, end + 3);
-    }
-
-    private static void pause() {
-        try {
-            TimeUnit.MILLISECONDS.sleep(5);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
-    }
-
     private void dropServerAndApi(
             String host, String change, String chain, String side, String addresses) {
-        iptables(
-                host,
-                change,
-                chain,
-                side,
-                addresses,
-                "-p",
-                "tcp",
-                "-m",
-                "multiport",
-                "--ports",
-                "5432,8008",
-                "-j",
-                "DROP");
+        // the guards' packets are UDP, on the number of the API's port
+        for (String protocol : List.of("tcp", "udp")) {
+            iptables(
+                    host,
+                    change,
+                    chain,
+                    side,
+                    addresses,
+                    "-p",
+                    protocol,
+                    "-m",
+                    "multiport",
+                    "--ports",
+                    "5432,8008",
+                    "-j",
+                    "DROP");
+        }
     }
 
     private void iptables(String host, String... arguments) {
@@ -276,7 +300,11 @@ final class Hosts {
     }
 
     private List<String> inside(String host) {
-        return List.of("nsenter", "--net=/run/netns/" + prefix + host);
+        return List.of("nsenter", "--net=" + namespace(host));
+    }
+
+    String namespace(String host) {
+        return "/run/netns/" + prefix + host;
     }
 
     static String asPostgres(String... command) {

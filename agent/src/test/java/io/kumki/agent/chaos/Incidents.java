@@ -163,8 +163,8 @@ final class Incidents {
         configure("{\"primary_start_timeout\": 5}");
         ChaosCluster.require("a synchronous standby", STEP_LIMIT, () -> cluster.hasSuccessor(node));
         Optional<Long> hung = node.postmaster();
-        hung.ifPresent(pid -> Hosts.signal("STOP", pid));
-        cluster.hosts.processes(node.name, "postgres").forEach(pid -> Hosts.signal("STOP", pid));
+        Runnable thaw =
+                cluster.hosts.freezer.freeze(() -> cluster.hosts.processes(node.name, "postgres"));
         sleep(HANG);
         if (cluster.replacesWhenHung(node)) {
             // if the successor stalls after the kill, the same member starts a new server
@@ -183,7 +183,7 @@ final class Incidents {
                                             .map(leader -> leader.name)
                                             .orElse("no member")));
         }
-        cluster.hosts.thaw(node.name);
+        thaw.run();
         configure("{\"primary_start_timeout\": 30}");
     }
 
@@ -208,11 +208,11 @@ final class Incidents {
                 ChaosCluster.await(STEP_LIMIT, () -> node.postmaster().isPresent());
             }
             sleep(delay);
-            cluster.hosts.freeze(node.name);
+            Runnable thaw = cluster.hosts.freeze(node.name);
             boolean covered = node.postmaster().isPresent();
             Files.move(node.data, node.data.resolveSibling("below-mount-" + mounts));
             Files.move(volume, node.data);
-            cluster.hosts.thaw(node.name);
+            thaw.run();
             mountedLate.add(node);
             if (covered) {
                 say.accept("    the volume covers a running server");

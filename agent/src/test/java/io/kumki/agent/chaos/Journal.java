@@ -1,5 +1,6 @@
 package io.kumki.agent.chaos;
 
+import io.kumki.agent.chaos.StaleAnswers.Answer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -42,6 +43,16 @@ final class Journal {
 
     synchronized List<Write> writes() {
         return List.copyOf(writes);
+    }
+
+    /** The acknowledged writes. */
+    synchronized List<Answer> answers() {
+        return writes.stream()
+                .filter(write -> write.outcome() == Outcome.ACKNOWLEDGED)
+                .map(write ->
+                        new Answer(
+                                write.server(), write.timeline(), write.sent(), write.answered()))
+                .toList();
     }
 
     /** Whether the service took a write that was sent after that moment. */

@@ -3,7 +3,9 @@ package io.kumki.agent.chaos;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.BooleanSupplier;
@@ -22,12 +24,17 @@ final class LeaderKey {
         this.cluster = cluster;
     }
 
-    /** The key's create revision; empty without a key or an answer. */
-    Optional<String> term() {
-        return cluster.etcd.stream()
-                .flatMap(member -> read(member, "leader").stream())
-                .map(key -> key.path("create_revision").asText())
-                .findFirst();
+    /** Waits for the key, and returns its create revision. */
+    String awaitTerm() {
+        List<String> terms = new ArrayList<>();
+        ChaosCluster.require(
+                "a leader key",
+                Duration.ofSeconds(90),
+                () ->
+                        cluster.etcd.stream()
+                                .flatMap(member -> read(member, "leader").stream())
+                                .anyMatch(key -> terms.add(key.path("create_revision").asText())));
+        return terms.getFirst();
     }
 
     /** Whether this etcd server shows that no standby could take over from the leader. */
@@ -44,10 +51,11 @@ final class LeaderKey {
     }
 
     /**
-     * Frees the key as a standby with a wrong suspicion would, most often while {@code sync}
-     * changes.
+     * Frees the key as a standby would if the fence failed, most often while {@code sync} changes.
+     *
+     * @param freed takes the leader's name
      */
-    void freeAtRandom(Random random, BooleanSupplier allowed, Consumer<String> say) {
+    void freeAtRandom(Random random, BooleanSupplier allowed, Consumer<String> freed) {
         Thread.ofPlatform()
                 .daemon()
                 .start(() -> {
@@ -65,12 +73,14 @@ final class LeaderKey {
                                 && random.nextDouble()
                                         < (changed ? CHANCE_AFTER_SYNC_CHANGE : CHANCE)
                                 && free(member, sync)) {
-                            say.accept(
-                                    "    the leader key is freed"
-                                            + (changed ? " while sync changes" : ""));
+                            freed.accept(leader(sync));
                         }
                     }
                 });
+    }
+
+    private static String leader(JsonNode sync) {
+        return ChaosEtcd.parse(value(sync)).path("leader").asText();
     }
 
     private static boolean free(ChaosEtcd member, JsonNode sync) {
@@ -85,7 +95,7 @@ final class LeaderKey {
                                 key("sync"),
                                 sync.path("mod_revision"),
                                 key("leader"),
-                                encoded(ChaosEtcd.parse(value(sync)).path("leader").asText()));
+                                encoded(leader(sync)));
         return member.call("kv/txn", request)
                 .filter(answer -> answer.path("succeeded").asBoolean())
                 .isPresent();

@@ -1,16 +1,14 @@
 package io.kumki.agent.chaos;
 
-/** How the cluster replicates. */
+/** How the cluster replicates and fails over. */
 enum Mode {
-    /** The file names only what has no default, and a short lease. */
+    /** The file names only what has no default. */
     DEFAULT(""),
     ASYNC("synchronous_mode: false"),
-    SYNC("synchronous_mode: on"),
     STRICT("synchronous_mode: on\nsynchronous_mode_strict: true"),
     QUORUM("synchronous_mode: quorum"),
-    FAILSAFE("synchronous_mode: on\nfailsafe_mode: true"),
-    FAST("synchronous_mode: on\nfast_failover: true"),
-    FAST_QUORUM("synchronous_mode: quorum\nfast_failover: true");
+    /** Only the lease in etcd decides, as with Patroni's defaults. */
+    LEASE("synchronous_mode: on\nfast_failover: false\nfailsafe_mode: false");
 
     /** Lines of the dynamic configuration. */
     final String settings;
@@ -25,17 +23,11 @@ enum Mode {
     }
 
     boolean isQuorum() {
-        return this == QUORUM || this == FAST_QUORUM;
+        return this == QUORUM;
     }
 
-    Mode withoutFastFailover() {
-        if (!isFast()) {
-            return this;
-        }
-        return isQuorum() ? QUORUM : SYNC;
-    }
-
-    boolean isFast() {
-        return this == FAST || this == FAST_QUORUM;
+    /** The mode in which Patroni replicates in the same way, because it has other defaults. */
+    Mode forPatroni() {
+        return this == DEFAULT ? LEASE : this;
     }
 }

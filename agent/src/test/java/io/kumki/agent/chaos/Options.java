@@ -23,8 +23,9 @@ import java.util.Random;
  * @param patroni the installation of Patroni that one member runs, or that a table compares with
  * @param table runs {@link FaultTable} instead
  * @param busy runs {@link BusyTable} instead
- * @param strain runs {@link Strain} instead, with the cores overloaded for that long
- * @param harmless runs {@link HarmlessFaults} instead, with that many rounds
+ * @param day runs {@link OrdinaryDay} instead
+ * @param settings further lines of the dynamic configuration, each after a line break
+ * @param freesKey whether the test frees the leader key at random
  */
 record Options(
         Duration time,
@@ -37,8 +38,9 @@ record Options(
         Optional<Path> patroni,
         Optional<Table> table,
         Optional<Busy> busy,
-        Optional<Duration> strain,
-        int harmless) {
+        Optional<Day> day,
+        String settings,
+        boolean freesKey) {
 
     /**
      * @param samples of each fault with Kumki
@@ -52,7 +54,18 @@ record Options(
      * @param restores whether Kumki's second dead machine is followed by a restore of the moment
      *     before
      */
-    record Busy(int samples, List<BusyFault> faults, int walMegabytes, boolean restores) {}
+    record Busy(
+            int samples,
+            List<BusyFault> faults,
+            int walMegabytes,
+            boolean restores,
+            ChaosLayout layout) {}
+
+    /**
+     * @param percent of the long events' full length
+     * @param upgradeFrom the distribution that runs until the upgrade
+     */
+    record Day(int percent, List<DayEvent> events, Optional<Path> upgradeFrom) {}
 
     private static final List<String> KNOWN =
             List.of(
@@ -67,11 +80,14 @@ record Options(
                     "--restore",
                     "--faults",
                     "--pgbouncer",
-                    "--strain",
-                    "--harmless",
+                    "--members",
+                    "--day",
+                    "--upgrade-from",
+                    "--set",
+                    "--free-key",
+                    "--distribution",
                     "--slot",
-                    "--home",
-                    "--distribution");
+                    "--home");
 
     /**
      * @throws IllegalArgumentException with what is wrong and what is right
@@ -107,15 +123,7 @@ record Options(
             throw new IllegalArgumentException(
                     "--incident-every \"" + every + "\" isn't a number of rounds such as 4");
         }
-        Optional<Path> patroni =
-                Optional.ofNullable(values.get("--patroni"))
-                        .map(directory -> Path.of(directory).toAbsolutePath());
-        if (patroni.isPresent() && !Files.isExecutable(patroni.get().resolve("bin/patroni"))) {
-            throw new IllegalArgumentException(
-                    "--patroni \""
-                            + patroni.get()
-                            + "\" has no bin/patroni; use the directory that tools/deps/fetch-patroni4 prints");
-        }
+        Optional<Path> patroni = installation(values, "--patroni", "bin/patroni");
         for (String needed : List.of("--slot", "--home", "--distribution")) {
             if (!values.containsKey(needed)) {
                 throw new IllegalArgumentException(
@@ -128,14 +136,71 @@ record Options(
                 named("--mode", values.getOrDefault("--mode", "default"), Mode.values()),
                 Integer.parseInt(values.getOrDefault("--slot", "")),
                 Path.of(values.getOrDefault("--home", "")),
-                Path.of(values.getOrDefault("--distribution", "")),
+                installation(values, "--distribution", "bin/kumki").orElseThrow(),
                 Integer.parseInt(every),
                 patroni,
                 Optional.of(values).filter(_ -> values.containsKey("--table")).map(Options::table),
                 Optional.of(values).filter(_ -> values.containsKey("--busy")).map(Options::busy),
-                Optional.ofNullable(values.get("--strain"))
-                        .map(_ -> Duration.ofMinutes(count(values, "--strain"))),
-                count(values, "--harmless"));
+                Optional.of(values).filter(_ -> values.containsKey("--day")).map(Options::day),
+                settings(values.getOrDefault("--set", "")),
+                isYes(values, "--free-key"));
+    }
+
+    private static Optional<Path> installation(
+            Map<String, String> values, String option, String program) {
+        Optional<Path> directory =
+                Optional.ofNullable(values.get(option)).map(text -> Path.of(text).toAbsolutePath());
+        if (directory.isPresent() && !Files.isExecutable(directory.get().resolve(program))) {
+            throw new IllegalArgumentException(
+                    "%s \"%s\" isn't a directory with %s"
+                            .formatted(option, directory.get(), program));
+        }
+        return directory;
+    }
+
+    private static String settings(String pairs) {
+        if (!pairs.matches("(\\w+=\\w+(,\\w+=\\w+)*)?")) {
+            throw new IllegalArgumentException(
+                    "--set \""
+                            + pairs
+                            + "\" isn't a list such as fast_failover=true,failsafe_mode=false");
+        }
+        return pairs.replaceAll("(\\w+)=(\\w+),?", "\n$1: $2");
+    }
+
+    private static boolean isYes(Map<String, String> values, String option) {
+        return choice(values, option, "no", "yes").equals("yes");
+    }
+
+    /** The first of the two is the default. */
+    private static String choice(
+            Map<String, String> values, String option, String usual, String other) {
+        String text = values.getOrDefault(option, usual);
+        if (!text.equals(usual) && !text.equals(other)) {
+            throw new IllegalArgumentException(
+                    "%s \"%s\" is neither %s nor %s".formatted(option, text, usual, other));
+        }
+        return text;
+    }
+
+    private static Day day(Map<String, String> values) {
+        List<DayEvent> events = faults(values, DayEvent.values());
+        Optional<Path> from = installation(values, "--upgrade-from", "bin/kumki");
+        if (from.isPresent() && events.getFirst() != DayEvent.UPGRADE) {
+            throw new IllegalArgumentException(
+                    "with --upgrade-from, --faults must begin with upgrade");
+        }
+        return new Day(count(values, "--day"), events, from);
+    }
+
+    /** Those that {@code --faults} names, or else all. */
+    private static <T extends Enum<T>> List<T> faults(Map<String, String> values, T[] known) {
+        String names = values.get("--faults");
+        return names == null
+                ? List.of(known)
+                : Arrays.stream(names.split(",", -1))
+                        .map(name -> named("--faults", name, known))
+                        .toList();
     }
 
     private static Table table(Map<String, String> values) {
@@ -145,9 +210,7 @@ record Options(
                         ? Arrays.stream(TableFault.values())
                                 .filter(fault -> fault.hitsSite() == names.equals("sites"))
                                 .toList()
-                        : Arrays.stream(names.split(",", -1))
-                                .map(name -> named("--faults", name, TableFault.values()))
-                                .toList();
+                        : faults(values, TableFault.values());
         return new Table(
                 count(values, "--table"), faults, values.getOrDefault("--pgbouncer", "pgbouncer"));
     }
@@ -155,13 +218,12 @@ record Options(
     private static Busy busy(Map<String, String> values) {
         return new Busy(
                 count(values, "--busy"),
-                values.containsKey("--faults")
-                        ? Arrays.stream(values.get("--faults").split(",", -1))
-                                .map(name -> named("--faults", name, BusyFault.values()))
-                                .toList()
-                        : List.of(BusyFault.values()),
+                faults(values, BusyFault.values()),
                 values.containsKey("--wal") ? count(values, "--wal") : 1_050,
-                "yes".equals(values.get("--restore")));
+                isYes(values, "--restore"),
+                choice(values, "--members", "3", "2").equals("2")
+                        ? ChaosLayout.TWO_MEMBERS
+                        : ChaosLayout.NO_SITES);
     }
 
     private static <T extends Enum<T>> T named(String option, String name, T[] known) {
@@ -186,18 +248,15 @@ record Options(
         return Integer.parseInt(text);
     }
 
+    /** A trial has chosen faults instead of random ones, and the default timing. */
     boolean isTrial() {
-        return usesDefaults() || harmless > 0;
-    }
-
-    /** Whether the timing is the default one. */
-    boolean usesDefaults() {
-        return hasVolumes() || busy.isPresent();
+        return table.isPresent() || busy.isPresent() || day.isPresent();
     }
 
     /** Whether each node has volumes that can fail. */
     boolean hasVolumes() {
-        return table.isPresent() || strain.isPresent();
+        return table.isPresent()
+                || day.filter(one -> one.events().contains(DayEvent.SLOW_DISK)).isPresent();
     }
 
     /** In a trial, etcd's members share the nodes' hosts. */
@@ -207,11 +266,23 @@ record Options(
 
     /** That of the table's first fault. */
     ChaosLayout layout() {
-        return table.map(one -> one.faults().getFirst().layout).orElse(ChaosLayout.NO_SITES);
+        return table.map(one -> one.faults().getFirst().layout)
+                .or(() -> busy.map(Busy::layout))
+                .orElse(ChaosLayout.NO_SITES);
+    }
+
+    /** What a table calls the cluster. */
+    String product() {
+        if (patroni.isPresent()) {
+            return "Patroni";
+        }
+        return "Kumki"
+                + (mode == Mode.DEFAULT ? "" : ", mode " + mode.name().toLowerCase(Locale.ROOT))
+                + settings.replace("\n", ", ");
     }
 
     /** For one cluster of a table, with a home and a directory for logs of its own. */
-    Options with(String name, Mode otherMode, Optional<Path> otherPatroni, List<TableFault> faults)
+    Options with(String name, Optional<Path> otherPatroni, List<TableFault> faults)
             throws IOException {
         Path otherHome = Files.createDirectories(home.resolve(name));
         Files.createSymbolicLink(
@@ -219,7 +290,7 @@ record Options(
         return new Options(
                 time,
                 seed,
-                otherMode,
+                otherPatroni.isPresent() ? mode.forPatroni() : mode,
                 slot,
                 otherHome,
                 distribution,
@@ -227,7 +298,8 @@ record Options(
                 otherPatroni,
                 table.map(one -> new Table(one.samples(), faults, one.pgbouncer())),
                 busy,
-                strain,
-                harmless);
+                day,
+                settings,
+                freesKey);
     }
 }

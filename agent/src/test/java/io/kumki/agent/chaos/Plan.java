@@ -19,6 +19,9 @@ record Plan(Kind kind, boolean atPrimary, int pick, Direction direction, Duratio
         CUT_FROM_ETCD(10),
         CUT_FROM_REPLICAS(10),
         CUT_FROM_BOTH(10),
+        /** The node reaches only its clients, and its guard alone must fence it. */
+        CUT_AND_FREEZE_AGENT(6),
+        CUT_AND_KILL_AGENT(6),
         UNPLUG(5),
         LOSE_PACKETS(4),
         CUT_ETCD_MEMBER(3),
@@ -52,6 +55,8 @@ record Plan(Kind kind, boolean atPrimary, int pick, Direction direction, Duratio
                 case CUT_FROM_ETCD,
                         CUT_FROM_REPLICAS,
                         CUT_FROM_BOTH,
+                        CUT_AND_FREEZE_AGENT,
+                        CUT_AND_KILL_AGENT,
                         UNPLUG,
                         LOSE_PACKETS,
                         CUT_ETCD_MEMBER,

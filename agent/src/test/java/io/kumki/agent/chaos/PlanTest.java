@@ -23,9 +23,9 @@ class PlanTest {
 
     @Test
     void aSeedStandsForTheSameFaultsEachTime() {
-        assertThat(draw(17, Mode.SYNC))
-                .isEqualTo(draw(17, Mode.SYNC))
-                .isNotEqualTo(draw(18, Mode.SYNC));
+        assertThat(draw(17, Mode.DEFAULT))
+                .isEqualTo(draw(17, Mode.DEFAULT))
+                .isNotEqualTo(draw(18, Mode.DEFAULT));
     }
 
     @Test
@@ -38,7 +38,7 @@ class PlanTest {
 
     @Test
     void someFaultsOutlastTheLeaseAndSomeEndWithinATurn() {
-        List<Plan> plans = draw(1, Mode.SYNC);
+        List<Plan> plans = draw(1, Mode.DEFAULT);
 
         assertThat(plans).anyMatch(plan -> plan.hold().toMillis() > 11_000);
         assertThat(plans).anyMatch(plan -> plan.hold().toMillis() < 1_000);

@@ -32,20 +32,10 @@ final class Sites {
 
     /** Does nothing in a layout without sites. */
     void moveApart() {
-        if (layout == ChaosLayout.NO_SITES) {
+        if (!layout.hasSites()) {
             return;
         }
-        Hosts.run(
-                "gcc",
-                "-O2",
-                "-Wall",
-                "-Wextra",
-                "-Werror",
-                "-o",
-                delay.toString(),
-                "tools/test/delay-packets.c",
-                "-lnetfilter_queue",
-                "-lnfnetlink");
+        Hosts.compile("delay-packets", delay.toString(), "-lnetfilter_queue", "-lnfnetlink");
         for (String host : layout.hosts()) {
             List<String> near = layout.beside(host);
             List<String> far =
@@ -116,7 +106,7 @@ final class Sites {
             awaitAnswer("no");
             cluster.awaitComplete().configure("\"synchronous_cross_site\": \"prefer_remote\"");
         }
-        if (layout != ChaosLayout.NO_SITES) {
+        if (layout.hasSites()) {
             awaitAnswer("yes|at_risk"); // the small volumes can be a risk
         }
     }

@@ -91,6 +91,7 @@ final class TableChecks implements AutoCloseable {
                     STANDBYS_ZONE,
                     THIRD_ZONE,
                     LEADERS_CENTRE,
+                    CENTRE_CUT_OFF,
                     STANDBYS_CENTRE,
                     WITNESS,
                     REPOSITORY,
@@ -135,7 +136,8 @@ final class TableChecks implements AutoCloseable {
                     NO_SESSIONS,
                     REBOOT,
                     LEADERS_ZONE,
-                    LEADERS_CENTRE -> {}
+                    LEADERS_CENTRE,
+                    CENTRE_CUT_OFF -> {}
         }
     }
 

@@ -23,6 +23,9 @@ enum TableFault {
     STANDBYS_ZONE("three zones: the synchronous standby's dies", ChaosLayout.THREE_ZONES),
     THIRD_ZONE("three zones: the third dies", ChaosLayout.THREE_ZONES),
     LEADERS_CENTRE("two servers and a witness: the leader's site dies", ChaosLayout.TWO_SERVERS),
+    CENTRE_CUT_OFF(
+            "two servers and a witness: the leader reaches only its clients",
+            ChaosLayout.TWO_SERVERS),
     STANDBYS_CENTRE("two servers and a witness: the standby's site dies", ChaosLayout.TWO_SERVERS),
     WITNESS("two servers and a witness: the witness dies", ChaosLayout.TWO_SERVERS),
     REPOSITORY(
@@ -58,7 +61,12 @@ enum TableFault {
     }
 
     boolean hitsSite() {
-        return layout != ChaosLayout.NO_SITES;
+        return layout.hasSites();
+    }
+
+    /** Whether the primary is replaced while its clients still reach it. */
+    boolean needsFence() {
+        return this == NO_STANDBY || this == CUT_OFF || this == CENTRE_CUT_OFF;
     }
 
     /**
@@ -104,6 +112,7 @@ enum TableFault {
                     CUT_OFF,
                     LEADERS_ZONE,
                     LEADERS_CENTRE,
+                    CENTRE_CUT_OFF,
                     REPOSITORY,
                     CENTRE_OF_TWO ->
                     Optional.of(cast.primary().name);
@@ -136,10 +145,7 @@ enum TableFault {
             case PRIMARY_DIES -> kill(hosts, primary);
             case STANDBY_DIES -> kill(hosts, cast.synchronous());
             case NO_STANDBY -> hosts.cutAllButEtcd(primary.name, standbys);
-            case CUT_OFF -> {
-                hosts.cut(primary.name, standbys, Hosts.Direction.BOTH);
-                yield () -> hosts.heal(primary.name, standbys, Hosts.Direction.BOTH);
-            }
+            case CUT_OFF, CENTRE_CUT_OFF -> cast.cluster().leaveOnlyClients(primary);
             case OTHER_AHEAD -> killAfterLastWal(hosts, cast);
             case DISK_HANGS -> primary.dataVolume().freeze();
             case DISK_FULL -> primary.dataVolume().fill();

@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
@@ -29,6 +30,13 @@ final class TableTrial {
     private static final int SERVER_PORT = 5432;
     private static final int POOLER_PORT = 6432;
 
+    private static final Set<TableFault> THROUGH_HAPROXY =
+            Set.of(
+                    TableFault.PRIMARY_DIES,
+                    TableFault.CUT_OFF,
+                    TableFault.LEADERS_CENTRE,
+                    TableFault.CENTRE_CUT_OFF);
+
     /**
      * Writes count as flowing again once this many have been acknowledged in the last two seconds.
      */
@@ -36,6 +44,7 @@ final class TableTrial {
 
     /**
      * @param clients how they connect; empty for one direct client of each server
+     * @param staleAnswers of all servers; counted only if the fault needs a fence
      * @param primaryWrong how far into that time the old primary last answered 200
      * @param verdictWrong how far into that time the verdict last said that clients can write
      */
@@ -43,6 +52,7 @@ final class TableTrial {
             String clients,
             Duration withoutWrites,
             long lostRows,
+            OptionalInt staleAnswers,
             Duration primaryWrong,
             Duration verdictWrong) {}
 
@@ -62,12 +72,14 @@ final class TableTrial {
     private final Queue<Yes> probes = new ConcurrentLinkedQueue<>();
     private final Queue<Yes> verdicts = new ConcurrentLinkedQueue<>();
     private final List<ChaosHaproxy> ports = new ArrayList<>();
+    private final Readers readers;
     private volatile boolean asking = true;
 
     TableTrial(TableFault fault, TableFault.Cast cast, GeneratedUrls urls) throws IOException {
         this.fault = fault;
         this.cast = cast;
         this.kumki = !cast.primary().runsPatroni();
+        this.readers = new Readers(kumki && fault.needsFence() ? cast.primaryFirst() : List.of());
         groups.put(
                 "",
                 cast.primaryFirst().stream()
@@ -82,10 +94,12 @@ final class TableTrial {
                     "a pooler that survives",
                     List.of(Client.jdbc(Client.url(fault.survivor(cast), POOLER_PORT))));
         }
-        if (fault == TableFault.PRIMARY_DIES && kumki) {
+        if (THROUGH_HAPROXY.contains(fault)) {
             ports.add(new ChaosHaproxy(cast.primaryFirst()));
-            ports.add(new ChaosHaproxy(cast.primaryFirst().reversed()));
             groups.put("port 5000 and libpq", List.of(ports.getFirst().libpq(ChaosHaproxy.FIRST)));
+        }
+        if (fault == TableFault.PRIMARY_DIES && kumki) {
+            ports.add(new ChaosHaproxy(cast.primaryFirst().reversed()));
             groups.put(
                     "port 5000 and pgjdbc",
                     List.of(Client.jdbc(ports.getLast().jdbcUrl(ChaosHaproxy.FIRST))));
@@ -148,6 +162,7 @@ final class TableTrial {
         Optional<NewConnections> logins =
                 ports.stream()
                         .findFirst()
+                        .filter(_ -> fault == TableFault.PRIMARY_DIES && kumki)
                         .map(haproxy -> new NewConnections(haproxy.jdbcUrl(ChaosHaproxy.FIRST)));
         try {
             if (kumki) {
@@ -177,6 +192,7 @@ final class TableTrial {
         } finally {
             asking = false;
             ports.forEach(ChaosHaproxy::close);
+            readers.close();
             checks.close();
         }
     }
@@ -186,6 +202,7 @@ final class TableTrial {
         undo.run();
         Set<Long> rows = cast.cluster().restartAllAndRead().rows().keySet();
         Gap outage = longestGap(groups.getOrDefault("", List.of()), beganNanos, endNanos);
+        OptionalInt stale = readers.staleInFailover();
         List<Sample> samples = new ArrayList<>();
         groups.forEach((name, clients) ->
                 samples.add(
@@ -195,6 +212,7 @@ final class TableTrial {
                                 commits(clients)
                                         .filter(commit -> !rows.contains(commit.id()))
                                         .count(),
+                                stale,
                                 wrong(probes, outage),
                                 wrong(verdicts, outage))));
         return samples;

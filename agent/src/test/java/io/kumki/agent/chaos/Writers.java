@@ -29,10 +29,11 @@ final class Writers {
     private static final long RETRY_PAUSE_MS = 100;
     private static final String READ_ONLY = "25006";
 
-    /** The timeline makes two servers apart that both believe to lead. */
+    /** The timeline tells two servers apart that both run as primaries. */
+    static final String TIMELINE = "substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8)";
+
     private static final String INSERT =
-            "INSERT INTO chaos (id, server, mark) VALUES (?, ?, ?)"
-                    + " RETURNING substr(pg_walfile_name(pg_current_wal_insert_lsn()), 1, 8)";
+            "INSERT INTO chaos (id, server, mark) VALUES (?, ?, ?) RETURNING " + TIMELINE;
 
     private final ChaosCluster cluster;
     private final Journal journal;
