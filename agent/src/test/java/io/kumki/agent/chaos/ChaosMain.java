@@ -1,5 +1,6 @@
 package io.kumki.agent.chaos;
 
+import java.util.Optional;
 import io.kumki.agent.chaos.Checker.Findings;
 import io.kumki.agent.chaos.Checker.Table;
 import io.kumki.agent.chaos.Faults.Injected;
@@ -121,7 +122,7 @@ public final class ChaosMain {
                         .formatted(options.seed(), mode, options.time().toMillis() / 60e3));
         cluster.start();
         ChaosNode leader = cluster.leader().orElseThrow();
-        ChaosCluster.await(PATIENCE, () -> cluster.hasSuccessor(leader));
+        ChaosCluster.require("a synchronous standby", RECOVERY, () -> cluster.hasSuccessor(leader));
         ChaosCluster.execute(
                 leader,
                 "CREATE TABLE chaos (id bigint PRIMARY KEY, server text NOT NULL, mark text NOT"
@@ -203,10 +204,12 @@ public final class ChaosMain {
     private void round(Faults injector, List<Plan> plans, long deadline) {
         record Running(Injected fault, long until, int number) {}
         List<Running> running = new ArrayList<>();
+        // asked only once, because the first fault may keep the leader from answering
+        Optional<ChaosNode> leader = cluster.leader();
+        String leads = leader.map(node -> node.name).orElse("no member");
         for (Plan plan : plans) {
             long until = System.nanoTime() + plan.hold().toNanos();
-            String leads = cluster.leader().map(node -> node.name).orElse("nobody");
-            Injected fault = injector.inject(plan);
+            Injected fault = injector.inject(plan, leader);
             faults++;
             say(
                     "fault %d: %s, for %.1f s; %s led"

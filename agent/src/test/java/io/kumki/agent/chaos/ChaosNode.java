@@ -91,7 +91,8 @@ final class ChaosNode {
     }
 
     private String yaml(Mode mode, Path serverLogs) throws IOException {
-        boolean smallest = mode == Mode.DEFAULT;
+        boolean smallest = isSmallest();
+        String settings = smallest ? "" : mode.settings;
         return """
         scope: chaos
         name: %1$s
@@ -136,7 +137,7 @@ final class ChaosNode {
                         .formatted(
                                 name,
                                 address(),
-                                (mode.settings + options.settings() + options.layout().settings())
+                                (settings + options.settings() + options.layout().settings())
                                         .indent(4)
                                         .stripTrailing(),
                                 data,
@@ -171,6 +172,17 @@ final class ChaosNode {
                                         + table.pgbouncer()
                                         + "}\n")
                         .orElse("");
+    }
+
+    /**
+     * Whether the file names only what has no default. Patroni and 0.7.0 neither replicate
+     * synchronously nor rewind by default, so the file names both for them, and with --set.
+     */
+    private boolean isSmallest() {
+        return options.mode() == Mode.DEFAULT
+                && options.settings().isEmpty()
+                && !runsPatroni()
+                && distribution.equals(options.distribution());
     }
 
     /** A busy server has what {@code kumkictl install} gives a machine with 4 GB. */

@@ -48,62 +48,45 @@ final class Faults {
         this.hosts = cluster.hosts;
     }
 
-    Injected inject(Plan plan) {
+    Injected inject(Plan plan, Optional<ChaosNode> leader) {
+        ChaosNode picked = cluster.nodes.get(plan.pick() % cluster.nodes.size());
+        ChaosNode node = plan.atPrimary() ? leader.orElse(picked) : picked;
+        ChaosNode kumki = cluster.withKumki(node);
         return switch (plan.kind()) {
-            case CUT_FROM_ETCD -> cut(node(plan), ChaosEtcd.NAMES, "etcd", plan.direction());
-            case CUT_FROM_REPLICAS -> {
-                ChaosNode node = node(plan);
-                yield cut(node, otherNodes(node), "the other nodes", plan.direction());
-            }
+            case CUT_FROM_ETCD -> cut(node, ChaosEtcd.NAMES, "etcd", plan.direction());
+            case CUT_FROM_REPLICAS -> cut(node, otherNodes(node), "the other nodes", plan.direction());
             case CUT_FROM_BOTH -> {
-                ChaosNode node = node(plan);
                 List<String> peers = new ArrayList<>(otherNodes(node));
                 peers.addAll(ChaosEtcd.NAMES);
                 yield cut(node, peers, "the other nodes and etcd", plan.direction());
             }
-            case CUT_AND_FREEZE_AGENT -> {
-                ChaosNode node = cluster.withKumki(node(plan));
-                yield leaveOnlyClients(node).and(freezeAgent(node));
-            }
-            case CUT_AND_KILL_AGENT -> {
-                ChaosNode node = cluster.withKumki(node(plan));
-                yield leaveOnlyClients(node).and(endAgent(node, "KILL"));
-            }
+            case CUT_AND_FREEZE_AGENT -> leaveOnlyClients(kumki).and(freezeAgent(kumki));
+            case CUT_AND_KILL_AGENT -> leaveOnlyClients(kumki).and(endAgent(kumki, "KILL"));
             case UNPLUG -> {
-                String host = node(plan).name;
+                String host = node.name;
                 hosts.unplug(host);
                 yield new Injected(
                         "unplug " + host + ", from its clients too", () -> hosts.plug(host));
             }
             case LOSE_PACKETS -> {
-                String host = node(plan).name;
+                String host = node.name;
                 hosts.lose(host, "0.25", true);
                 yield new Injected(
                         host + " loses 25 % of what it is sent",
                         () -> hosts.lose(host, "0.25", false));
             }
             case CUT_ETCD_MEMBER -> cutEtcd(etcd(plan), plan.direction());
-            case FREEZE_AGENT -> freezeAgent(cluster.withKumki(node(plan)));
-            case FREEZE_POSTMASTER -> {
-                ChaosNode node = node(plan);
-                yield freeze(node.postmaster(), "postmaster of " + node.name);
-            }
+            case FREEZE_AGENT -> freezeAgent(kumki);
+            case FREEZE_POSTMASTER -> freeze(node.postmaster(), "postmaster of " + node.name);
             case FREEZE_ETCD -> {
                 ChaosEtcd member = etcd(plan);
                 yield freeze(member.pid(), "etcd member " + member.name);
             }
-            case FREEZE_HOST -> freezeHost(cluster.withKumki(node(plan)), plan.direction());
-            case KILL_AGENT -> endAgent(cluster.withKumki(node(plan)), "KILL");
-            case KILL_POSTMASTER -> {
-                ChaosNode node = node(plan);
-                yield signal("KILL", node.postmaster(), "the postmaster of " + node.name);
-            }
-            case KILL_BACKEND -> {
-                ChaosNode node = node(plan);
-                yield signal("KILL", node.backend(), "a client's server process of " + node.name);
-            }
+            case FREEZE_HOST -> freezeHost(kumki, plan.direction());
+            case KILL_AGENT -> endAgent(kumki, "KILL");
+            case KILL_POSTMASTER -> signal("KILL", node.postmaster(), "the postmaster of " + node.name);
+            case KILL_BACKEND -> signal("KILL", node.backend(), "a client's server process of " + node.name);
             case KILL_GUARD -> {
-                ChaosNode node = node(plan);
                 Optional<Long> guard = node.guard();
                 Injected killed = signal("KILL", guard, "the lease guard of " + node.name);
                 guard.ifPresent(pid -> excuses.guardKilled(node, pid));
@@ -111,20 +94,12 @@ final class Faults {
             }
             case KILL_ETCD -> endEtcd(List.of(etcd(plan)), "KILL");
             case KILL_ALL_ETCD -> endEtcd(cluster.etcd, "KILL");
-            case POWER_OFF -> powerOff(node(plan));
-            case RESTART_AGENT -> endAgent(node(plan), "TERM");
-            case RESTART_POSTMASTER -> {
-                ChaosNode node = node(plan);
-                yield signal("INT", node.postmaster(), "the postmaster of " + node.name);
-            }
+            case POWER_OFF -> powerOff(node);
+            case RESTART_AGENT -> endAgent(node, "TERM");
+            case RESTART_POSTMASTER -> signal("INT", node.postmaster(), "the postmaster of " + node.name);
             case RESTART_ETCD -> endEtcd(List.of(etcd(plan)), "TERM");
             case SWITCHOVER -> switchover();
         };
-    }
-
-    private ChaosNode node(Plan plan) {
-        ChaosNode picked = cluster.nodes.get(plan.pick() % cluster.nodes.size());
-        return plan.atPrimary() ? cluster.leader().orElse(picked) : picked;
     }
 
     private ChaosEtcd etcd(Plan plan) {

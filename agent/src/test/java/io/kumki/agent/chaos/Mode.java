@@ -2,12 +2,12 @@ package io.kumki.agent.chaos;
 
 /** How the cluster replicates and fails over. */
 enum Mode {
-    /** The file names only what has no default. */
-    DEFAULT(""),
+    /** What Kumki does without any option. Its files then leave this line out. */
+    DEFAULT("synchronous_mode: on"),
     ASYNC("synchronous_mode: false"),
     STRICT("synchronous_mode: on\nsynchronous_mode_strict: true"),
     QUORUM("synchronous_mode: quorum"),
-    /** Only the lease in etcd decides, as with Patroni's defaults. */
+    /** Only the lease in etcd decides. */
     LEASE("synchronous_mode: on\nfast_failover: false\nfailsafe_mode: false");
 
     /** Lines of the dynamic configuration. */
@@ -24,10 +24,5 @@ enum Mode {
 
     boolean isQuorum() {
         return this == QUORUM;
-    }
-
-    /** The mode in which Patroni replicates in the same way, because it has other defaults. */
-    Mode forPatroni() {
-        return this == DEFAULT ? LEASE : this;
     }
 }

@@ -290,7 +290,7 @@ record Options(
         return new Options(
                 time,
                 seed,
-                otherPatroni.isPresent() ? mode.forPatroni() : mode,
+                mode,
                 slot,
                 otherHome,
                 distribution,
