@@ -151,7 +151,7 @@ final class BusyTrial {
                     rejoined,
                     missing,
                     probe.commits().stream().filter(one -> !rows.contains(one.id())).count(),
-                    readers.staleInFailover(),
+                    readers.countStale(),
                     estimate,
                     after.perSecond(after.walBytes() - before.walBytes(), before),
                     after.perSecond(after.archivedBytes() - before.archivedBytes(), before),

@@ -1,6 +1,5 @@
 package io.kumki.agent.chaos;
 
-import java.util.Optional;
 import io.kumki.agent.chaos.Checker.Findings;
 import io.kumki.agent.chaos.Checker.Table;
 import io.kumki.agent.chaos.Faults.Injected;
@@ -19,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.SortedSet;
 import java.util.concurrent.TimeUnit;

@@ -54,7 +54,8 @@ final class Faults {
         ChaosNode kumki = cluster.withKumki(node);
         return switch (plan.kind()) {
             case CUT_FROM_ETCD -> cut(node, ChaosEtcd.NAMES, "etcd", plan.direction());
-            case CUT_FROM_REPLICAS -> cut(node, otherNodes(node), "the other nodes", plan.direction());
+            case CUT_FROM_REPLICAS ->
+                    cut(node, otherNodes(node), "the other nodes", plan.direction());
             case CUT_FROM_BOTH -> {
                 List<String> peers = new ArrayList<>(otherNodes(node));
                 peers.addAll(ChaosEtcd.NAMES);
@@ -84,8 +85,10 @@ final class Faults {
             }
             case FREEZE_HOST -> freezeHost(kumki, plan.direction());
             case KILL_AGENT -> endAgent(kumki, "KILL");
-            case KILL_POSTMASTER -> signal("KILL", node.postmaster(), "the postmaster of " + node.name);
-            case KILL_BACKEND -> signal("KILL", node.backend(), "a client's server process of " + node.name);
+            case KILL_POSTMASTER ->
+                    signal("KILL", node.postmaster(), "the postmaster of " + node.name);
+            case KILL_BACKEND ->
+                    signal("KILL", node.backend(), "a client's server process of " + node.name);
             case KILL_GUARD -> {
                 Optional<Long> guard = node.guard();
                 Injected killed = signal("KILL", guard, "the lease guard of " + node.name);
@@ -96,7 +99,8 @@ final class Faults {
             case KILL_ALL_ETCD -> endEtcd(cluster.etcd, "KILL");
             case POWER_OFF -> powerOff(node);
             case RESTART_AGENT -> endAgent(node, "TERM");
-            case RESTART_POSTMASTER -> signal("INT", node.postmaster(), "the postmaster of " + node.name);
+            case RESTART_POSTMASTER ->
+                    signal("INT", node.postmaster(), "the postmaster of " + node.name);
             case RESTART_ETCD -> endEtcd(List.of(etcd(plan)), "TERM");
             case SWITCHOVER -> switchover();
         };

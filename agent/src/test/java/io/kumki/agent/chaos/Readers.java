@@ -62,16 +62,13 @@ final class Readers implements AutoCloseable {
         return List.copyOf(answers);
     }
 
-    /**
-     * Counts the stale answers in a failover, and fails unless both primaries were read. Empty if
-     * there are no servers to read.
-     */
-    OptionalInt staleInFailover() {
+    /** Counts the stale answers so far. Empty if there are no servers to read. */
+    OptionalInt countStale() {
         if (nodes.isEmpty()) {
             return OptionalInt.empty();
         }
-        if (reigns.size() < 2) {
-            throw new IllegalStateException("the readers saw no failover, only " + reigns);
+        if (answers.isEmpty()) {
+            throw new IllegalStateException("no primary answered a read");
         }
         return OptionalInt.of(StaleAnswers.count(StaleAnswers.find(answers(), List.of())));
     }

@@ -64,7 +64,7 @@ enum TableFault {
         return layout.hasSites();
     }
 
-    /** Whether the primary is replaced while its clients still reach it. */
+    /** Whether the primary may be replaced while its clients still reach it. */
     boolean needsFence() {
         return this == NO_STANDBY || this == CUT_OFF || this == CENTRE_CUT_OFF;
     }

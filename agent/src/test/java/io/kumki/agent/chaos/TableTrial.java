@@ -202,7 +202,7 @@ final class TableTrial {
         undo.run();
         Set<Long> rows = cast.cluster().restartAllAndRead().rows().keySet();
         Gap outage = longestGap(groups.getOrDefault("", List.of()), beganNanos, endNanos);
-        OptionalInt stale = readers.staleInFailover();
+        OptionalInt stale = readers.countStale();
         List<Sample> samples = new ArrayList<>();
         groups.forEach((name, clients) ->
                 samples.add(
