@@ -1,6 +1,5 @@
 package io.kumki.agent;
 
-import java.net.InetSocketAddress;
 import io.kumki.agent.config.NodeConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.config.RefusedConfigException;
@@ -47,6 +46,7 @@ import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.ClientSSLOptions;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -265,7 +265,9 @@ final class AgentParts {
                     StartChecks.runtimeBase(),
                     configuration.postgres().files().dataDir(),
                     clock,
-                    () -> InetSocketAddress.createUnresolved(node.rest().listen().host(), node.rest().listen().port()));
+                    () ->
+                            InetSocketAddress.createUnresolved(
+                                    node.rest().listen().host(), node.rest().listen().port()));
         } catch (IOException e) {
             throw new RefusedConfigException(String.valueOf(e.getMessage()));
         }

@@ -1,7 +1,7 @@
 package io.kumki.ha;
 
-import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.election.ElectionWatch;
+import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.history.RemoteWatch;
 import io.kumki.ha.history.TimelineCheck;
 import io.kumki.ha.history.WalOrigin;

@@ -1,11 +1,11 @@
 package io.kumki.ha;
 
-import io.kumki.ha.leader.CutOffRules;
 import io.kumki.ha.election.BrokenSwitchover;
 import io.kumki.ha.election.ElectionRules;
 import io.kumki.ha.fencing.FencingRules;
 import io.kumki.ha.fencing.IdentityRules;
 import io.kumki.ha.fencing.OrphanRules;
+import io.kumki.ha.leader.CutOffRules;
 import io.kumki.ha.leader.ForcedFailoverRules;
 import io.kumki.ha.leader.HandOverRules;
 import io.kumki.ha.leader.LeaderRules;

@@ -1,10 +1,10 @@
 package io.kumki.ha;
 
-import io.kumki.ha.fencing.ShortLeaseRules;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.ha.fencing.FailsafeRules;
+import io.kumki.ha.fencing.ShortLeaseRules;
 import io.kumki.ha.history.EarlierCopy;
 import io.kumki.ha.history.Histories;
 import io.kumki.ha.keys.ConfigUpgrade;

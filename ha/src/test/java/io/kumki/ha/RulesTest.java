@@ -1,6 +1,5 @@
 package io.kumki.ha;
 
-import io.kumki.ha.leader.CutOffRows;
 import static io.kumki.ha.Situations.leader;
 import static io.kumki.ha.Situations.peer;
 import static io.kumki.ha.Situations.standby;
@@ -23,6 +22,7 @@ import io.kumki.ha.fencing.FencingRows;
 import io.kumki.ha.fencing.LeaseGapRows;
 import io.kumki.ha.history.EarlierCopyRows;
 import io.kumki.ha.history.TimelineRows;
+import io.kumki.ha.leader.CutOffRows;
 import io.kumki.ha.leader.DownLeaderRows;
 import io.kumki.ha.leader.LeaderRows;
 import io.kumki.ha.leader.SlowRecoveryRows;
@@ -163,7 +163,7 @@ public class RulesTest {
                         RecoveryRows.all(),
                         SlowRecoveryRows.all(),
                         LeaderRows.all(),
- CutOffRows.all(),
+                        CutOffRows.all(),
                         SwitchoverWaitRows.all(),
                         DownLeaderRows.all(),
                         EarlierCopyRows.all(),

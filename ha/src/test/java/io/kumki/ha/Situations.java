@@ -1,12 +1,11 @@
 package io.kumki.ha;
 
-import io.kumki.ha.model.ShortLease;
-import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.DynamicConfig;
 import io.kumki.dcs.cluster.FailoverRequest;
+import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.LineRecord;
 import io.kumki.dcs.cluster.Lsn;
@@ -50,6 +49,7 @@ import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.PromotionTries;
 import io.kumki.ha.model.Rejoin;
 import io.kumki.ha.model.Self;
+import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.Stall;
 import io.kumki.ha.model.StoreTrust;
@@ -294,7 +294,8 @@ public final class Situations {
                 Optional.empty(),
                 Optional.empty(),
                 false,
-                Optional.empty(), 0,
+                Optional.empty(),
+                0,
                 Optional.empty(),
                 POSITION);
     }
@@ -315,7 +316,7 @@ public final class Situations {
                 Optional.empty(),
                 false,
                 Optional.empty(),
- 0,
+                0,
                 Optional.empty(),
                 new Lsn(position));
     }
@@ -335,7 +336,7 @@ public final class Situations {
                 Optional.empty(),
                 false,
                 Optional.empty(),
- 0,
+                0,
                 Optional.empty(),
                 new Lsn(position));
     }
@@ -475,14 +476,18 @@ public final class Situations {
     /** The option is on, and all members announce it. */
     public Situations fastFailover() {
         members.replaceAll((name, old) ->
-                withGuard(old, new GuardStatus(Optional.of(guardKey(name.value())), List.of(), Optional.empty())));
+                withGuard(
+                        old,
+                        new GuardStatus(
+                                Optional.of(guardKey(name.value())), List.of(), Optional.empty())));
         return set("fast_failover", true);
     }
 
     public Situations silentMachine(String... names) {
         machines =
                 new Machines(
-                        Stream.of(names).map(MemberName::new).collect(Collectors.toSet()), machines.shortLease());
+                        Stream.of(names).map(MemberName::new).collect(Collectors.toSet()),
+                        machines.shortLease());
         return this;
     }
 
@@ -497,7 +502,18 @@ public final class Situations {
     private static Member announcing(Member member, Optional<GuardStatus> guard, long revision) {
         Member.Status old = member.status();
         return member.withLeaseId(7)
-                .withStatus(new Member.Status(old.state(), old.role(), old.version(), false, false, new TreeMap<>(), Optional.empty(), false, guard, revision));
+                .withStatus(
+                        new Member.Status(
+                                old.state(),
+                                old.role(),
+                                old.version(),
+                                false,
+                                false,
+                                new TreeMap<>(),
+                                Optional.empty(),
+                                false,
+                                guard,
+                                revision));
     }
 
     public static Member withoutGuardKey(Member member) {

@@ -6,7 +6,9 @@ import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.FastFailover;
 import java.util.Optional;
 
-/** Reports why a dead machine wouldn't be replaced within seconds, or a sick one later than usual. */
+/**
+ * Reports why a dead machine wouldn't be replaced within seconds, or a sick one later than usual.
+ */
 final class FastFailoverCheck {
 
     private FastFailoverCheck() {}
@@ -15,7 +17,8 @@ final class FastFailoverCheck {
         ClusterSettings settings = view.settings();
         Optional<Boolean> chosen =
                 view.config()
-                        .flatMap(config -> ClusterSetting.FAST_FAILOVER.writtenFlag(config.values()));
+                        .flatMap(config ->
+                                ClusterSetting.FAST_FAILOVER.writtenFlag(config.values()));
         if (chosen.equals(Optional.of(false))) {
             return switchedOff(view, settings);
         }
@@ -54,6 +57,8 @@ final class FastFailoverCheck {
     }
 
     private static String cost(ClusterSettings settings) {
-        return "a dead machine stops writes for up to " + settings.timing().ttl().toSeconds() + " s";
+        return "a dead machine stops writes for up to "
+                + settings.timing().ttl().toSeconds()
+                + " s";
     }
 }

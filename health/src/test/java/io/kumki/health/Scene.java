@@ -1,6 +1,5 @@
 package io.kumki.health;
 
-import io.kumki.dcs.json.MemberJson;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore.ServerHealth;
@@ -15,6 +14,7 @@ import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.Verified;
 import io.kumki.dcs.json.ConfigJson;
+import io.kumki.dcs.json.MemberJson;
 import io.kumki.dcs.json.SyncJson;
 import java.time.Duration;
 import java.time.Instant;
@@ -56,7 +56,9 @@ final class Scene {
     Scene() {
         SortedMap<MemberName, Member> members = new TreeMap<>();
         for (int i = 0; i < NAMES.size(); i++) {
-            Member member = Member.reachedBy(NAMES.get(i), "http://192.0.2." + i + ":8008/patroni").withStatus(statusOf(READY_GUARD));
+            Member member =
+                    Member.reachedBy(NAMES.get(i), "http://192.0.2." + i + ":8008/patroni")
+                            .withStatus(statusOf(READY_GUARD));
             members.put(member.name(), member);
             reports.add(
                     new Report(

@@ -388,7 +388,8 @@ class VerdictTest {
     void saysWhyTheLeaseDecides() {
         scene.guard(2, "");
         assertThat(scene.summary()).isEqualTo("healthy yes yes yes");
-        assertThat(scene.verdict().findings().toString()).contains("isn't supported by postgresql2");
+        assertThat(scene.verdict().findings().toString())
+                .contains("isn't supported by postgresql2");
         scene.guard(2, "'guard': {}");
         assertThat(scene.verdict().findings()).isEmpty();
         scene.guard(0, "'guard': {'key': '%032d', 'unanswered': ['postgresql1']}".formatted(0));

@@ -66,7 +66,8 @@ final class GuardLink implements ShortLeasePort {
         this.listen = listen;
         this.ended = ended;
         this.socket =
-                new GuardSocket(directory.resolve("socket"), line -> clock.execute(() -> read(line)));
+                new GuardSocket(
+                        directory.resolve("socket"), line -> clock.execute(() -> read(line)));
     }
 
     @Override

@@ -93,7 +93,8 @@ final class GuardSocket {
 
     /** Returns when the guard has ended. */
     private void exchange(SocketChannel channel) throws IOException {
-        SelectionKey key = channel.configureBlocking(false).register(selector, SelectionKey.OP_READ);
+        SelectionKey key =
+                channel.configureBlocking(false).register(selector, SelectionKey.OP_READ);
         ByteBuffer bytes = ByteBuffer.allocate(LONGEST_LINE);
         StringBuilder text = new StringBuilder();
         while (channel.read(bytes.clear()) >= 0) {

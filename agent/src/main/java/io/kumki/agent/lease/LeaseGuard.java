@@ -1,19 +1,19 @@
 package io.kumki.agent.lease;
 
-import java.util.function.Supplier;
-import java.net.InetSocketAddress;
 import io.kumki.agent.config.LeaseGuardMode;
 import io.kumki.agent.host.RuntimeDirectory;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.ClusterSettings.Timing;
 import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,7 +53,13 @@ public final class LeaseGuard implements Guard {
     private record Order(String state, long nanos) {}
 
     private LeaseGuard(
-            boolean required, Path program, Path directory, Path dataDir, LoopClock clock, Supplier<InetSocketAddress> listen) throws IOException {
+            boolean required,
+            Path program,
+            Path directory,
+            Path dataDir,
+            LoopClock clock,
+            Supplier<InetSocketAddress> listen)
+            throws IOException {
         this.required = required;
         this.program = program;
         this.directory = directory;
@@ -74,7 +80,8 @@ public final class LeaseGuard implements Guard {
             Optional<Path> program,
             Path runtime,
             Path dataDir,
-            LoopClock clock, Supplier<InetSocketAddress> listen)
+            LoopClock clock,
+            Supplier<InetSocketAddress> listen)
             throws IOException {
         if (mode == LeaseGuardMode.OFF) {
             return Guard.NONE;
@@ -255,7 +262,7 @@ public final class LeaseGuard implements Guard {
                 .start(() -> {
                     try {
                         process.start().getOutputStream().close();
- link.expectGuard();
+                        link.expectGuard();
                     } catch (IOException e) {
                         LOG.atError()
                                 .addKeyValue("error", e.toString())

@@ -1,9 +1,9 @@
 package io.kumki.agent.node;
 
-import io.kumki.agent.lease.ShortLeasePort;
 import io.kumki.agent.lease.FailsafePromise;
 import io.kumki.agent.lease.LeaseKeeper;
 import io.kumki.agent.lease.NameWatch;
+import io.kumki.agent.lease.ShortLeasePort;
 import io.kumki.agent.peers.Peers;
 import io.kumki.agent.postgres.PostgresServer;
 import io.kumki.agent.postgres.programs.OperationResult;

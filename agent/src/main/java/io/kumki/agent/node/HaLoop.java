@@ -1,6 +1,5 @@
 package io.kumki.agent.node;
 
-import io.kumki.ha.model.ShortLease;
 import io.kumki.agent.host.CrashFile;
 import io.kumki.agent.lease.GuardDuty;
 import io.kumki.agent.lease.LeaseAlarm;
@@ -12,6 +11,7 @@ import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.Situation;
 import io.kumki.restapi.NodeSnapshot;
 import io.kumki.restapi.events.EventJournal;
@@ -257,7 +257,8 @@ public final class HaLoop {
             }
             case SYNC -> {
                 // the guard needs the new revision, and a fast failover waits for that
-                if (knowledge.view().leadership().heldBy(me) && knowledge.settings().fastFailover()) {
+                if (knowledge.view().leadership().heldBy(me)
+                        && knowledge.settings().fastFailover()) {
                     wake();
                 }
             }

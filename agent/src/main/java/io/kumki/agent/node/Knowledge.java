@@ -1,7 +1,5 @@
 package io.kumki.agent.node;
 
-import io.kumki.ha.model.ShortLease;
-import java.util.Set;
 import io.kumki.agent.time.LoopClock;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
@@ -19,6 +17,7 @@ import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.OperationOutcome;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.ha.model.Self;
+import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.StandbyTarget;
 import io.kumki.ha.model.TargetCheck;
@@ -26,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 

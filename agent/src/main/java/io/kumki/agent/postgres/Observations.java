@@ -1,15 +1,15 @@
 package io.kumki.agent.postgres;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import io.kumki.common.background.Background;
 import io.kumki.ha.model.LocalServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -98,7 +98,8 @@ final class Observations {
                 ? start(this::withoutDisk)
                 : withoutQuery
                         .call()
-                        .thenApply(seen -> seen.silent() && (held || answersLate()) ? seen.refusing() : seen);
+                        .thenApply(seen ->
+                                seen.silent() && (held || answersLate()) ? seen.refusing() : seen);
     }
 
     private boolean answersLate() {

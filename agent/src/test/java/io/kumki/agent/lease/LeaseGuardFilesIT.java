@@ -1,6 +1,5 @@
 package io.kumki.agent.lease;
 
-import java.net.InetSocketAddress;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -13,6 +12,7 @@ import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -240,7 +240,12 @@ class LeaseGuardFilesIT {
         Path ballast = full.resolve("ballast");
         Guard told =
                 LeaseGuard.of(
-                        LeaseGuardMode.REQUIRED, Optional.of(program), full, directory, clock, () -> InetSocketAddress.createUnresolved("127.0.0.1", 0));
+                        LeaseGuardMode.REQUIRED,
+                        Optional.of(program),
+                        full,
+                        directory,
+                        clock,
+                        () -> InetSocketAddress.createUnresolved("127.0.0.1", 0));
         try {
             fill(ballast);
             told.armed(clock.nanos() + AWAY.toNanos(), Timing.DEFAULT);

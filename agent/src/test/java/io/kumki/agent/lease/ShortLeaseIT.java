@@ -133,7 +133,8 @@ class ShortLeaseIT {
                 assertThat(answer.getLong(8)).isEqualTo(GRANT);
                 assertThat(answer.getLong(16)).isEqualTo(REVISION);
                 assertThat(answer.getLong(24)).isEqualTo(round);
-                assertThat(answer.getLong(SIGNED_BYTES)).isEqualTo(signature(standby.key(), answer));
+                assertThat(answer.getLong(SIGNED_BYTES))
+                        .isEqualTo(signature(standby.key(), answer));
 
                 // an answer to one of these would arrive before that of the next round
                 byte[] changed = beat(standby.key(), REVISION + 1, round);
@@ -172,7 +173,10 @@ class ShortLeaseIT {
     private void startServer(Path data) throws Exception {
         Files.createSymbolicLink(data.resolve("postgres"), Path.of("/bin/sleep"));
         Process postmaster =
-                new ProcessBuilder("sh", "-c", "for _ in $(seq 40); do ./postgres 99 & done; exec ./postgres 99")
+                new ProcessBuilder(
+                                "sh",
+                                "-c",
+                                "for _ in $(seq 40); do ./postgres 99 & done; exec ./postgres 99")
                         .directory(data.toFile())
                         .start();
         server.add(postmaster.toHandle());
@@ -227,7 +231,13 @@ class ShortLeaseIT {
             }
             InetSocketAddress listen = InetSocketAddress.createUnresolved("0.0.0.0", port);
             this.guard =
-                    LeaseGuard.of(LeaseGuardMode.REQUIRED, Optional.of(program), directory, data, clock, () -> listen);
+                    LeaseGuard.of(
+                            LeaseGuardMode.REQUIRED,
+                            Optional.of(program),
+                            directory,
+                            data,
+                            clock,
+                            () -> listen);
             machines.add(this);
             order(it -> it.shortLease().onReport(this::reported));
             order(Guard::idle);
@@ -240,8 +250,8 @@ class ShortLeaseIT {
         private void reported(ShortLease next) {
             report = next;
             if (next.key().isEmpty()) {
-wasGone = true;
-}
+                wasGone = true;
+            }
         }
 
         void order(Consumer<Guard> order) {

@@ -144,7 +144,8 @@ class RestartScheduleTest {
                         new TreeMap<>(),
                         Optional.of(restart),
                         false,
-                        Optional.empty(), 0);
+                        Optional.empty(),
+                        0);
         Member written =
                 new Member(
                         ME,

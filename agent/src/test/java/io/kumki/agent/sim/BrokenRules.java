@@ -1,10 +1,8 @@
 package io.kumki.agent.sim;
 
-import io.kumki.ha.model.Machines;
-import io.kumki.ha.model.ShortLease;
-import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.ClusterStatus;
 import io.kumki.dcs.cluster.ClusterView;
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
@@ -19,8 +17,10 @@ import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.SyncSetting;
 import io.kumki.ha.model.LocalServer.SyncSetting.Checkpointer;
 import io.kumki.ha.model.LocalServer.UnfinishedWork;
+import io.kumki.ha.model.Machines;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.PeerAnswer;
+import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.util.List;
@@ -119,7 +119,13 @@ final class BrokenRules {
 
     /** A standby takes its last grant for half a second older than it is. */
     static Decision freesTooEarly(Situation s) {
-        return withGuard(s, it -> it.withGrantedNanos(it.grantedNanos().stream().map(nanos -> nanos - 500 * SimWorld.MILLI).findAny()));
+        return withGuard(
+                s,
+                it ->
+                        it.withGrantedNanos(
+                                it.grantedNanos().stream()
+                                        .map(nanos -> nanos - 500 * SimWorld.MILLI)
+                                        .findAny()));
     }
 
     /** A standby assumes that the primary's guard has promised to hold the server. */
@@ -129,7 +135,8 @@ final class BrokenRules {
 
     private static Decision withGuard(Situation s, UnaryOperator<ShortLease> change) {
         Machines real = s.machines();
-        return Rules.decide(s.withMachines(new Machines(real.silent(), change.apply(real.shortLease()))));
+        return Rules.decide(
+                s.withMachines(new Machines(real.silent(), change.apply(real.shortLease()))));
     }
 
     /** A primary that answers counts as healthy. */

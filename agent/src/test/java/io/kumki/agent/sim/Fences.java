@@ -7,7 +7,8 @@ import java.util.TreeSet;
 /**
  * The fence: once a standby has freed a member's leader key, that member's primary serves no client
  * until it has the key again. While the promises of failsafe mode last, it may serve as long as no
- * other member has the key. Keys that a fault frees don't count, because no standby has waited then.
+ * other member has the key. Keys that a fault frees don't count, because no standby has waited
+ * then.
  */
 final class Fences {
 

@@ -110,8 +110,8 @@ final class Invariants {
     }
 
     Fences fences() {
- return fences;
-}
+        return fences;
+    }
 
     private SimWorld world() {
         return cluster.world();
@@ -270,7 +270,7 @@ final class Invariants {
     /** Nothing is promised to the clients of a server that was started by hand. */
     void startedByHand(SimServer server) {
         keyless.startedByHand(server);
- fences.startedByHand(server);
+        fences.startedByHand(server);
     }
 
     private void mustBeOriginal(SimServer server) {
@@ -415,7 +415,7 @@ final class Invariants {
 
     /** A member takes the free key, at the store. */
     void acquired(String name) {
- fences.acquired(name);
+        fences.acquired(name);
         SimNode winner = cluster.node(name);
         if (winner != null && cluster.restores().acquiredWithoutElection(winner)) {
             return;
@@ -595,7 +595,8 @@ final class Invariants {
                 + " of them acknowledged by standbys, "
                 + promotions
                 + " promotions, "
- + fences.count() + " fast failovers, "
+                + fences.count()
+                + " fast failovers, "
                 + switchovers
                 + " switchovers, "
                 + lostCommits

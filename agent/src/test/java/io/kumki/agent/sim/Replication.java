@@ -117,7 +117,8 @@ final class Replication {
                 network.openBothWays(standby.name(), source.name())
                         && !source.node().machine().frozen()
                         && !source.node().machine().down()
-                        && !source.hangs() && !source.held();
+                        && !source.hangs()
+                        && !source.held();
         if (connectedTo == null) {
             feedFromArchive();
             if (reachable && world.now() >= retryAt) {

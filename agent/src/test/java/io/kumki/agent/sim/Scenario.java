@@ -77,7 +77,7 @@ record Scenario(
                                 SimFaults.Kind.BUSY,
                                 SimFaults.Kind.RELOAD_LATE,
                                 SimFaults.Kind.KEY_FREED,
- SimFaults.Kind.BEATS_LOST,
+                                SimFaults.Kind.BEATS_LOST,
                                 SimFaults.Kind.SITE_FAILS,
                                 SimFaults.Kind.COPY_PROMOTED))) {
             weights.put(kind, chance.happens(0.3) ? 0.0 : chance.between(0.1, 1.0));
@@ -287,7 +287,11 @@ record Scenario(
 
     /** The same with fast failovers. The leader key is also freed at random, and beats are lost. */
     Scenario withFastFailover(String synchronousMode, long seed) {
-        Scenario base = withSync(seed).withMore(SimFaults.Kind.KEY_FREED).withMore(SimFaults.Kind.BEATS_LOST).withMore(SimFaults.Kind.ISOLATED);
+        Scenario base =
+                withSync(seed)
+                        .withMore(SimFaults.Kind.KEY_FREED)
+                        .withMore(SimFaults.Kind.BEATS_LOST)
+                        .withMore(SimFaults.Kind.ISOLATED);
         Map<String, Object> more = new LinkedHashMap<>(base.dynamic);
         more.put("synchronous_mode", synchronousMode);
         more.put("fast_failover", true);

@@ -99,7 +99,10 @@ final class SimFaults {
         BUSY,
         /** See {@link LateReloads}. */
         RELOAD_LATE,
-        /** A firewall drops only the guards' packets. With this fault, the clocks drift by up to 1.8 %. */
+        /**
+         * A firewall drops only the guards' packets. With this fault, the clocks drift by up to 1.8
+         * %.
+         */
         BEATS_LOST
     }
 

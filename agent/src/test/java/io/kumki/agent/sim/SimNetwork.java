@@ -1,8 +1,8 @@
 package io.kumki.agent.sim;
 
 import java.util.ArrayList;
-import java.util.List;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**

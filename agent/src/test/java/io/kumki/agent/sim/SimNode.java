@@ -97,7 +97,8 @@ final class SimNode {
         double drift = parts.scenario().has(SimFaults.Kind.BEATS_LOST) ? 0.009 : 0.002;
         this.rate =
                 new SimClock.Rate(
-                        (long) chance.between(-1e15, 1e15), 1e9 * chance.between(1 - drift, 1 + drift));
+                        (long) chance.between(-1e15, 1e15),
+                        1e9 * chance.between(1 - drift, 1 + drift));
         this.server = new SimServer(world, this);
         this.replication =
                 new Replication(
@@ -207,8 +208,8 @@ final class SimNode {
     }
 
     SimShortLease shortLease() {
- return shortLease;
-}
+        return shortLease;
+    }
 
     SimClock.Rate rate() {
         return rate;
@@ -366,18 +367,20 @@ final class SimNode {
         world.after(0, fresh, loop::start);
     }
 
-    /** Only the short lease needs orders. {@link SimLeaseGuard} learns its deadline from the store. */
+    /**
+     * Only the short lease needs orders. {@link SimLeaseGuard} learns its deadline from the store.
+     */
     private Guard guardOf(SimClock clock) {
         Guard process = parts.scenario().unfenced() || onRealStore ? Guard.NONE : shortLease;
         return watchdog.installed()
                 ? new Guards(
-process,
+                        process,
                         new Watchdog(
                                 watchdog.settings(),
                                 _ -> Optional.of(watchdog),
                                 clock::nanos,
                                 clock::schedule))
-: process;
+                : process;
     }
 
     private boolean reportsLeadership(long nowNanos) {

@@ -164,7 +164,11 @@ final class SimPeers implements Peers {
         return told.withImpaired(condition.impaired())
                 .withForeignTimeline(condition.foreignTimeline())
                 .withSilentLeader(condition.silentLeader().map(NodeSnapshot.SilentLeader::name))
-.withLapsedRevision(condition.silentLeader().map(NodeSnapshot.SilentLeader::lapsedRevision).orElse(0L))
+                .withLapsedRevision(
+                        condition
+                                .silentLeader()
+                                .map(NodeSnapshot.SilentLeader::lapsedRevision)
+                                .orElse(0L))
                 .withWalWriter(condition.walWriter())
                 .withUnable(condition.unable());
     }
@@ -187,7 +191,7 @@ final class SimPeers implements Peers {
                             Optional.empty(),
                             false,
                             Optional.empty(),
- 0,
+                            0,
                             Optional.empty(),
                             Lsn.ZERO);
             case NodeSnapshot.Wal.Standby standby ->
@@ -209,7 +213,7 @@ final class SimPeers implements Peers {
                                             Optional.empty(),
                                             false,
                                             Optional.empty(),
- 0,
+                                            0,
                                             Optional.empty(),
                                             standby.received()
                                                     .orElse(Lsn.ZERO)

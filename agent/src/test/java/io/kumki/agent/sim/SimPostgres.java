@@ -123,7 +123,7 @@ final class SimPostgres implements PostgresServer {
                 agent,
                 () -> {
                     LocalServer found = withDamage(Observation.of(node, !silent));
- LocalServer seen = held && found.silent() ? found.refusing() : found;
+                    LocalServer seen = held && found.silent() ? found.refusing() : found;
                     node.shelf().look();
                     node.upgrade().look();
                     world.after(chance.millis(0, 2), agent, () -> promise.complete(seen));

@@ -301,7 +301,9 @@ final class SimServer {
         changeListeners.clear();
     }
 
-    /** Goes on in the same life only, and only while the machine runs and nothing holds the server. */
+    /**
+     * Goes on in the same life only, and only while the machine runs and nothing holds the server.
+     */
     void later(long delay, Runnable action) {
         int then = life;
         world.after(

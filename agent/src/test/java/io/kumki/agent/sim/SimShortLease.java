@@ -169,7 +169,8 @@ final class SimShortLease implements Guard, ShortLeasePort {
         boolean wasBound = bound;
         if (runs) {
             order.grantors()
-                    .forEach(member -> send(member.name().value(), member.guardKey().orElseThrow()));
+                    .forEach(
+                            member -> send(member.name().value(), member.guardKey().orElseThrow()));
         }
         look();
         beating = bound || !order.grantors().isEmpty();
@@ -193,7 +194,10 @@ final class SimShortLease implements Guard, ShortLeasePort {
                 () ->
                         peer.answer(theirKey, revision, promised)
                                 .ifPresent(grant ->
-                                        carry(other, node, () -> heard(theirKey, revision, sent, grant))));
+                                        carry(
+                                                other,
+                                                node,
+                                                () -> heard(theirKey, revision, sent, grant))));
     }
 
     /** A quiet network delivers at once, which halves the events of a seed. */
@@ -244,7 +248,8 @@ final class SimShortLease implements Guard, ShortLeasePort {
             hold(false);
         } else if (!holds && !holdIsDue && bound && leaseEnd() - now() < INTERVAL) {
             holdIsDue = true;
-            long late = chance.happens(0.5) ? ShortLease.SUSPENDING.toNanos() : chance.millis(0, 400);
+            long late =
+                    chance.happens(0.5) ? ShortLease.SUSPENDING.toNanos() : chance.millis(0, 400);
             after(Math.max(0, leaseEnd() - now()) + late, this::holdIfDue);
         }
         if (holds && now() >= deadline.orElseThrow()) {
@@ -274,7 +279,8 @@ final class SimShortLease implements Guard, ShortLeasePort {
 
     /** True for a grant, false for a refusal. */
     private Optional<Boolean> answer(String signedWith, long revision, boolean promised) {
-        boolean hasLeft = node.loop() == null && deadline.isEmpty() && now() - granted > 5 * SimWorld.SECOND;
+        boolean hasLeft =
+                node.loop() == null && deadline.isEmpty() && now() - granted > 5 * SimWorld.SECOND;
         if (over || !runs || hasLeft || !signedWith.equals(key) || closed == ShortLease.NEW) {
             return Optional.empty();
         }
@@ -317,7 +323,9 @@ final class SimShortLease implements Guard, ShortLeasePort {
                 new ShortLease(
                         Optional.of(key),
                         bound ? order.revision() : 0,
-                        holds ? ShortLease.State.HELD : late ? ShortLease.State.LATE : ShortLease.State.FINE,
+                        holds
+                                ? ShortLease.State.HELD
+                                : late ? ShortLease.State.LATE : ShortLease.State.FINE,
                         closed,
                         seen,
                         time - granted < LATE ? OptionalLong.empty() : OptionalLong.of(granted),

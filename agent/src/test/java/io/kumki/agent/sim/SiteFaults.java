@@ -1,8 +1,8 @@
 package io.kumki.agent.sim;
 
-import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.ClusterStore;
 import io.kumki.dcs.cluster.CrossSite;
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Site;
 import io.kumki.dcs.cluster.SyncState;
 import java.time.Duration;
@@ -120,7 +120,10 @@ final class SiteFaults {
                 .forEach(other -> outside.add(other.name()));
         long revision = FastFailover.revision(cluster.etcd().view());
         // for a moment after each change of the sync key, the lease decides
-        if (cluster.leader().filter(site::contains).filter(leader -> !leader.shortLease().isBoundTo(revision)).isPresent()) {
+        if (cluster.leader()
+                .filter(site::contains)
+                .filter(leader -> !leader.shortLease().isBoundTo(revision))
+                .isPresent()) {
             cluster.invariants().flow().excuseNextPause();
         }
         int kind = chance.oneOf(List.of(1, 2, 3));

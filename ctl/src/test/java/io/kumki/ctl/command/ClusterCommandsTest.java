@@ -53,7 +53,8 @@ class ClusterCommandsTest {
                 new TreeMap<>(),
                 Optional.empty(),
                 pause,
-                Optional.empty(), 0);
+                Optional.empty(),
+                0);
     }
 
     @Test

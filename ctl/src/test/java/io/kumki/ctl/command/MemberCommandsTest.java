@@ -56,7 +56,8 @@ class MemberCommandsTest {
                 new TreeMap<>(),
                 restart,
                 false,
-                Optional.empty(), 0);
+                Optional.empty(),
+                0);
     }
 
     private static Optional<ScheduledRestart> atNewYear() {

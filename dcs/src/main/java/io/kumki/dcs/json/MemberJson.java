@@ -1,7 +1,7 @@
 package io.kumki.dcs.json;
 
-import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.ApiToken;
+import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.Member.Addresses;
 import io.kumki.dcs.cluster.Member.Status;
@@ -138,10 +138,7 @@ public final class MemberJson {
 
     private static List<String> texts(JsonFields fields, String name) {
         return fields.object().get(name) instanceof List<?> values
-                ? values.stream()
-                        .filter(String.class::isInstance)
-                        .map(String.class::cast)
-                        .toList()
+                ? values.stream().filter(String.class::isInstance).map(String.class::cast).toList()
                 : List.of();
     }
 

@@ -114,7 +114,8 @@ class WireJsonTest {
                                                         true,
                                                         WaitLimit.DEFAULT))),
                                 true,
-                                Optional.empty(), 0),
+                                Optional.empty(),
+                                0),
                         new WalProgress(
                                 Optional.of(new Lsn(67108864)),
                                 Optional.empty(),

@@ -1,14 +1,14 @@
 package io.kumki.ha.fencing;
 
-import io.kumki.ha.history.CleanRelease;
-import io.kumki.dcs.cluster.Member;
-import io.kumki.ha.model.LifecycleMemory;
 import io.kumki.dcs.cluster.Durations;
+import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
+import io.kumki.ha.history.CleanRelease;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
+import io.kumki.ha.model.LifecycleMemory;
 import io.kumki.ha.model.PeerAnswer;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.slots.SlotPlan;
@@ -77,7 +77,8 @@ public final class FailsafeRules {
     private static boolean applies(Situation s) {
         return s.settings().failsafeMode()
                 && s.onlyStoreSilent()
-                && (s.server().primary() || s.machines().cutOff() && s.memory().lifecycle().wasPrimary())
+                && (s.server().primary()
+                        || s.machines().cutOff() && s.memory().lifecycle().wasPrimary())
                 && s.memory().leader().stepDown().isEmpty()
                 && s.cluster().failsafe().filter(map -> map.containsKey(s.me())).isPresent();
     }
@@ -184,13 +185,14 @@ public final class FailsafeRules {
                 || s.cluster()
                         .sync()
                         .leader()
-                        .filter(last -> last.equals(me) || isNoPrimary(s.peers().orElseThrow().get(last)))
+                        .filter(last ->
+                                last.equals(me) || isNoPrimary(s.peers().orElseThrow().get(last)))
                         .isPresent();
     }
 
     /**
-     * Whether a leader may still rely on a promise of the agent before this one. It doesn't once
-     * it has reached etcd since this agent's start.
+     * Whether a leader may still rely on a promise of the agent before this one. It doesn't once it
+     * has reached etcd since this agent's start.
      */
     public static boolean mayHavePromised(Situation s) {
         LifecycleMemory known = s.memory().lifecycle();
@@ -205,14 +207,16 @@ public final class FailsafeRules {
         }
         // a restore of etcd makes the revisions smaller
         long revision = s.cluster().revision();
-        long first = known.firstRevision() == 0 ? revision : Math.min(known.firstRevision(), revision);
+        long first =
+                known.firstRevision() == 0 ? revision : Math.min(known.firstRevision(), revision);
         boolean read =
                 s.cluster()
                         .leaderMember()
                         .map(leader -> leader.status().seenRevision())
                         .filter(seen -> seen >= first && seen < revision)
                         .isPresent();
-        return known.withFirstRevision(first).withLeaderReachedEtcd(known.leaderReachedEtcd() || read);
+        return known.withFirstRevision(first)
+                .withLeaderReachedEtcd(known.leaderReachedEtcd() || read);
     }
 
     /** See {@link Member.Status#seenRevision}. */

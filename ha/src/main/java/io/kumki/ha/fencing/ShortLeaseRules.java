@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The lease guard's orders for the short lease ({@code docs/dev/fence.md}). A guard that is bound to
- * a revision stays so until no standby can free the leader key at that revision.
+ * The lease guard's orders for the short lease ({@code docs/dev/fence.md}). A guard that is bound
+ * to a revision stays so until no standby can free the leader key at that revision.
  */
 public final class ShortLeaseRules {
 
@@ -92,13 +92,14 @@ public final class ShortLeaseRules {
         // a new guard doesn't know what the one before it has promised
         boolean forgotten = guard.closed() >= revision;
         return holdsKeyOnOwnLease(s) && namesMyStandbys(s) && (inTrouble || needless || forgotten)
-                ? Optional.of(new Action.WriteSync(s.cluster().sync(), s.cluster().sync().modRevision()))
+                ? Optional.of(
+                        new Action.WriteSync(s.cluster().sync(), s.cluster().sync().modRevision()))
                 : Optional.empty();
     }
 
     /**
-     * A new guard closes all revisions so far, because the one before it may have closed them. After
-     * a restore of etcd, the closed revisions would otherwise lie in the future.
+     * A new guard closes all revisions so far, because the one before it may have closed them.
+     * After a restore of etcd, the closed revisions would otherwise lie in the future.
      */
     public static Optional<Action> firstClosing(Situation s) {
         long closed = guard(s).closed();
@@ -112,7 +113,9 @@ public final class ShortLeaseRules {
         List<MemberName> unanswered =
                 s.cluster().members().values().stream()
                         .filter(member ->
-                                member.guardKey().filter(guard(s).missingKeys()::contains).isPresent())
+                                member.guardKey()
+                                        .filter(guard(s).missingKeys()::contains)
+                                        .isPresent())
                         .map(Member::name)
                         .toList();
         return s.settings().fastFailover()

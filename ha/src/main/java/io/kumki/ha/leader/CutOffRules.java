@@ -34,7 +34,8 @@ public final class CutOffRules {
         if (!s.machines().cutOff() || !s.couldWrite() || FencingRules.fencing(s)) {
             return Optional.empty();
         }
-        Duration lasted = s.since(s.machines().shortLease().holdChangedNanos().orElse(s.nowNanos()));
+        Duration lasted =
+                s.since(s.machines().shortLease().holdChangedNanos().orElse(s.nowNanos()));
         if (s.endingAsked() && lasted.compareTo(BEFORE_ENDING) >= 0) {
             return Optional.of(kills(s, "the agent must end"));
         }
@@ -73,7 +74,8 @@ public final class CutOffRules {
                 || !standbysCouldDoBetter(s)) {
             return Optional.empty();
         }
-        String why = "this leader and its standbys can't reach each other, so no commit is confirmed";
+        String why =
+                "this leader and its standbys can't reach each other, so no commit is confirmed";
         return Optional.of(
                 s.server().ended()
                         ? HandOverRules.givesAway(s, "recovery.hands-over", why, Optional.empty())

@@ -1,6 +1,5 @@
 package io.kumki.ha.leader;
 
-import io.kumki.ha.model.ShortLease;
 import io.kumki.dcs.cluster.ApplicationNames;
 import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.FastFailover;
@@ -9,6 +8,7 @@ import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.keys.SyncKey;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.ReplayPace;
+import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.util.Comparator;

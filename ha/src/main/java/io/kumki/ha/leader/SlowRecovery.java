@@ -17,8 +17,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Unless {@code fast_failover} is off, a crashed primary hands over if that is quicker than its recovery
- * (ADR 4).
+ * Unless {@code fast_failover} is off, a crashed primary hands over if that is quicker than its
+ * recovery (ADR 4).
  */
 public final class SlowRecovery {
 

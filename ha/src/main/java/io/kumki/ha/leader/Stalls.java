@@ -1,6 +1,5 @@
 package io.kumki.ha.leader;
 
-import java.util.OptionalLong;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.Durations;
 import io.kumki.ha.keys.OtherMembers;
@@ -9,6 +8,7 @@ import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.Stall;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Whether this member's primary can commit, and how long it may be unable to. The rules, the health
@@ -52,7 +52,10 @@ public final class Stalls {
         OptionalLong resumed = s.machines().shortLease().holdChangedNanos();
         return resumed.isEmpty()
                 ? stall
-                : new Stall(stall.cause(), stall.text(), Durations.shorter(stall.age(), s.since(resumed.getAsLong())));
+                : new Stall(
+                        stall.cause(),
+                        stall.text(),
+                        Durations.shorter(stall.age(), s.since(resumed.getAsLong())));
     }
 
     /** The time of a start doesn't count, because it has its own limit. */

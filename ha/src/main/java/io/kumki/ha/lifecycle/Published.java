@@ -1,8 +1,5 @@
 package io.kumki.ha.lifecycle;
 
-import io.kumki.ha.standby.FastFailoverRules;
-import io.kumki.ha.fencing.ShortLeaseRules;
-import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ReplicationState;
@@ -10,11 +7,14 @@ import io.kumki.dcs.cluster.ScheduledRestart;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
+import io.kumki.ha.fencing.FailsafeRules;
+import io.kumki.ha.fencing.ShortLeaseRules;
 import io.kumki.ha.model.LifecycleMemory;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.Procedure;
 import io.kumki.ha.model.Situation;
+import io.kumki.ha.standby.FastFailoverRules;
 import io.kumki.ha.standby.Readers;
 import io.kumki.ha.sync.SyncLeaveRules;
 import java.util.Optional;

@@ -19,14 +19,19 @@ public record LifecycleMemory(
         BootstrapStage bootstrap,
         boolean wasPrimary,
         OptionalLong begunNanos,
- long firstRevision,
- boolean leaderReachedEtcd,
+        long firstRevision,
+        boolean leaderReachedEtcd,
         Optional<FailedWork> failedWork)
         implements LifecycleMemoryBuilder.With {
 
     static final LifecycleMemory FRESH =
             new LifecycleMemory(
-                    new BootstrapStage.None(), false, OptionalLong.empty(), 0, false, Optional.empty());
+                    new BootstrapStage.None(),
+                    false,
+                    OptionalLong.empty(),
+                    0,
+                    false,
+                    Optional.empty());
 
     /** The last operation on the server, if it failed. */
     public enum FailedWork {

@@ -29,7 +29,8 @@ public sealed interface PeerAnswer {
      * @param unable why other members shouldn't defer to it, even if it has more WAL
      * @param confirmsCommits its vote isn't final; see {@code FinalVotes}
      * @param silentLeader the leader's name, if this member finds its machine silent
-     * @param lapsedRevision up to this revision, its grants of the short lease have run out for good
+     * @param lapsedRevision up to this revision, its grants of the short lease have run out for
+     *     good
      * @param walWriter the leader that wrote its WAL on that timeline, if it has seen that
      * @param replayedLsn up to here its WAL is known to be intact
      */
@@ -48,7 +49,7 @@ public sealed interface PeerAnswer {
             Optional<String> unable,
             boolean confirmsCommits,
             Optional<String> silentLeader,
- long lapsedRevision,
+            long lapsedRevision,
             Optional<String> walWriter,
             Lsn replayedLsn)
             implements PeerAnswer, PeerAnswerReachedBuilder.With {

@@ -65,14 +65,21 @@ public record Situation(
             OptionalLong leaderUntilNanos,
             OptionalLong provenNanos,
             OptionalLong resetAtNanos,
- OptionalLong keptUntilNanos) {
+            OptionalLong keptUntilNanos) {
 
         public Lease(OptionalLong leaseId, OptionalLong sentNanos, OptionalLong leaderUntilNanos) {
-            this(leaseId, sentNanos, leaderUntilNanos, sentNanos, OptionalLong.empty(), OptionalLong.empty());
+            this(
+                    leaseId,
+                    sentNanos,
+                    leaderUntilNanos,
+                    sentNanos,
+                    OptionalLong.empty(),
+                    OptionalLong.empty());
         }
 
         public Lease withResetAt(OptionalLong nanos) {
-            return new Lease(leaseId, sentNanos, leaderUntilNanos, provenNanos, nanos, keptUntilNanos);
+            return new Lease(
+                    leaseId, sentNanos, leaderUntilNanos, provenNanos, nanos, keptUntilNanos);
         }
 
         /**

@@ -1,6 +1,5 @@
 package io.kumki.ha.standby;
 
-import io.kumki.ha.model.ShortLease;
 import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.Member;
@@ -17,16 +16,16 @@ import io.kumki.ha.model.FastFailoverMemory.Freed;
 import io.kumki.ha.model.FastFailoverMemory.Silence;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.PeerAnswer;
+import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.Situation;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
 /**
- * The standbys agree that the leader's machine is silent, wait until its guard holds the server, and
- * free the leader key (ADR 23). A wrong suspicion costs a failover, but no synchronous commit.
+ * The standbys agree that the leader's machine is silent, wait until its guard holds the server,
+ * and free the leader key (ADR 23). A wrong suspicion costs a failover, but no synchronous commit.
  */
 public final class FastFailoverRules {
 
@@ -70,7 +69,9 @@ public final class FastFailoverRules {
         long quietAt =
                 known.filter(before -> before.received().equals(standby.receivedLsn()))
                         .map(Silence::quietAtNanos)
-                        .orElse(s.nowNanos() + (known.isEmpty() ? AGAIN : QUIET_AFTER_WAL).toNanos());
+                        .orElse(
+                                s.nowNanos()
+                                        + (known.isEmpty() ? AGAIN : QUIET_AFTER_WAL).toNanos());
         boolean wasCutOff =
                 s.etcdSilent()
                         || known.map(before -> others < before.othersSilent())
@@ -167,7 +168,10 @@ public final class FastFailoverRules {
         }
         if (s.machines().shortLease().seen() != FastFailover.revision(s.cluster())) {
             return Optional.of(
-                    waits(s, held, "its guard hasn't promised to hold the server, so the lease decides")
+                    waits(
+                                    s,
+                                    held,
+                                    "its guard hasn't promised to hold the server, so the lease decides")
                             .after(LATER));
         }
         List<Member> standbys =
@@ -271,7 +275,7 @@ public final class FastFailoverRules {
         Optional<Freed> freed = Optional.of(new Freed(s.timeline(), s.nowNanos()));
         return Decision.of(
                         "follower.frees-leader-key",
-isSilent(held) + ", and its server is suspended or dead by now",
+                        isSilent(held) + ", and its server is suspended or dead by now",
                         s.memory()
                                 .inStandby(it ->
                                         it.withFastFailover(it.fastFailover().withFreed(freed))),

@@ -3,7 +3,6 @@ package io.kumki.ha.sync;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.CrossSite;
 import io.kumki.dcs.cluster.FailoverRequest;
-import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
@@ -190,8 +189,8 @@ public final class SyncChoice {
 
     /**
      * A silent machine leaves if enough others remain. It also leaves without a replacement, unless
-     * its stream works. In strict mode the last one stays,
-     * because commits would wait anyway, and it may have to take over.
+     * its stream works. In strict mode the last one stays, because commits would wait anyway, and
+     * it may have to take over.
      */
     private static List<Candidate> withoutLostMachines(
             Situation s, Answer.Primary primary, List<Candidate> eligible) {

@@ -1,19 +1,19 @@
 package io.kumki.ha.fencing;
 
-import java.util.OptionalLong;
-import io.kumki.ha.model.Situation;
-import io.kumki.ha.model.Decision;
-import io.kumki.ha.MemoryUpdate;
-import io.kumki.dcs.cluster.MemberName;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.MemoryUpdate;
 import io.kumki.ha.Rules;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.Action;
+import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Memory;
+import io.kumki.ha.model.Situation;
 import java.time.Duration;
+import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,16 +57,23 @@ class FailsafeRulesTest {
     void aSynchronousStandbyStaysListedWhileItIsAbsent() {
         Situations s = primary().without("n2").without("n3").sync(0, "n1", "n2");
 
-        assertThat(FailsafeRules.members(s.get()).keySet()).map(MemberName::value).containsExactly("n1", "n2");
+        assertThat(FailsafeRules.members(s.get()).keySet())
+                .map(MemberName::value)
+                .containsExactly("n1", "n2");
     }
 
     @Test
     void aNewAgentWaitsUntilTheLeaderHasReadItsStart() {
         Situations s = newStandby().change("n1", it -> Situations.withSeenRevision(it, 49));
-        assertThat(FailsafeRules.barsLeadership(observed(s))).map(Decision::rule).contains("election.may-have-promised");
+        assertThat(FailsafeRules.barsLeadership(observed(s)))
+                .map(Decision::rule)
+                .contains("election.may-have-promised");
 
         Memory after = observed(s.change("n1", it -> Situations.withSeenRevision(it, 50))).memory();
-        assertThat(FailsafeRules.barsLeadership(observed(s.memory(_ -> after).vacant().without("n1")))).isEmpty();
+        assertThat(
+                        FailsafeRules.barsLeadership(
+                                observed(s.memory(_ -> after).vacant().without("n1"))))
+                .isEmpty();
     }
 
     @Test
@@ -82,7 +89,8 @@ class FailsafeRulesTest {
         Situations s = newStandby().vacant().sync(0, "n1", "n2");
         assertThat(FailsafeRules.barsLeadership(s.get())).isPresent();
 
-        assertThat(FailsafeRules.barsLeadership(s.heard("n1", Situations.peer(1000)).get())).isEmpty();
+        assertThat(FailsafeRules.barsLeadership(s.heard("n1", Situations.peer(1000)).get()))
+                .isEmpty();
     }
 
     private static Situation observed(Situations given) {
@@ -94,7 +102,10 @@ class FailsafeRulesTest {
                 .set("failsafe_mode", true)
                 .failsafe("n1", "n2", "n3")
                 .heardNobody()
-                .memory(m -> m.inLifecycle(it -> it.withFirstRevision(50).withBegunNanos(OptionalLong.of(Situations.NOW))));
+                .memory(m ->
+                        m.inLifecycle(it ->
+                                it.withFirstRevision(50)
+                                        .withBegunNanos(OptionalLong.of(Situations.NOW))));
     }
 
     private static Situations primary() {

@@ -36,10 +36,16 @@ class ShortLeaseRulesTest {
     void theGuardAsksAsManyStandbysAsEveryElectionMustMeet() {
         Beats one = ShortLeaseRules.beats(primary().get()).orElseThrow();
         assertThat(one.revision()).isEqualTo(REVISION);
-        assertThat(one.grantors()).extracting(member -> member.name().value()).containsExactly("n2");
+        assertThat(one.grantors())
+                .extracting(member -> member.name().value())
+                .containsExactly("n2");
 
-        assertThat(ShortLeaseRules.beats(primary().sync(0, "n1", "n2", "n3").get())).map(Beats::needed).contains(2);
-        assertThat(ShortLeaseRules.beats(primary().sync(1, "n1", "n2", "n3").get())).map(Beats::needed).contains(1);
+        assertThat(ShortLeaseRules.beats(primary().sync(0, "n1", "n2", "n3").get()))
+                .map(Beats::needed)
+                .contains(2);
+        assertThat(ShortLeaseRules.beats(primary().sync(1, "n1", "n2", "n3").get()))
+                .map(Beats::needed)
+                .contains(1);
     }
 
     static Stream<Arguments> withoutProof() {
@@ -70,31 +76,49 @@ class ShortLeaseRulesTest {
         return Stream.of(
                 argumentSet("all is well", bound(), false),
                 argumentSet("grants are late", bound().guard(it -> it.withState(State.LATE)), true),
-                argumentSet("the server is held", bound().guard(it -> it.withState(State.HELD)), true),
-                argumentSet("a standby refuses", primary().guard(it -> it.withState(State.LATE)), true),
-                argumentSet("the revision is new already", primary().guard(it -> it.withBound(REVISION - 1).withState(State.HELD)), false),
-                argumentSet("a standby has lost its guard", bound().change("n2", Situations::withoutGuardKey), true),
-                argumentSet("the guard is new", primary().guard(it -> it.withClosed(REVISION)), true));
+                argumentSet(
+                        "the server is held", bound().guard(it -> it.withState(State.HELD)), true),
+                argumentSet(
+                        "a standby refuses", primary().guard(it -> it.withState(State.LATE)), true),
+                argumentSet(
+                        "the revision is new already",
+                        primary().guard(it -> it.withBound(REVISION - 1).withState(State.HELD)),
+                        false),
+                argumentSet(
+                        "a standby has lost its guard",
+                        bound().change("n2", Situations::withoutGuardKey),
+                        true),
+                argumentSet(
+                        "the guard is new", primary().guard(it -> it.withClosed(REVISION)), true));
     }
 
     @ParameterizedTest
     @MethodSource("escapes")
     void theLeaderRewritesTheSyncKeyToEndItsPromise(Situations given, boolean due) {
         Situation s = given.get();
-        Action unchanged = new Action.WriteSync(s.cluster().sync(), s.cluster().sync().modRevision());
+        Action unchanged =
+                new Action.WriteSync(s.cluster().sync(), s.cluster().sync().modRevision());
 
         assertThat(Upkeep.plan(s, Optional.empty()).actions().contains(unchanged)).isEqualTo(due);
     }
 
     @Test
     void beatsContinueUntilTheEscapeHasSucceeded() {
-        assertThat(ShortLeaseRules.beats(bound().paused().get()).orElseThrow().grantors()).hasSize(1);
-        assertThat(ShortLeaseRules.beats(primary().paused().get()).orElseThrow().grantors()).isEmpty();
+        assertThat(ShortLeaseRules.beats(bound().paused().get()).orElseThrow().grantors())
+                .hasSize(1);
+        assertThat(ShortLeaseRules.beats(primary().paused().get()).orElseThrow().grantors())
+                .isEmpty();
     }
 
     @Test
     void aHeldServerIsKilledInsteadOfStopped() {
-        Situation s = primary().silent().refuses().leaseLeft(Duration.ofSeconds(4)).guard(it -> it.withState(State.HELD)).get();
+        Situation s =
+                primary()
+                        .silent()
+                        .refuses()
+                        .leaseLeft(Duration.ofSeconds(4))
+                        .guard(it -> it.withState(State.HELD))
+                        .get();
 
         assertThat(Rules.decide(s).actions()).containsExactly(new Action.Fence());
     }
@@ -103,24 +127,35 @@ class ShortLeaseRulesTest {
     void onlyAStopThatHasEndedTheSessionsIsSparedTheHold() {
         Operation stop = new Operation.StopInTime(Duration.ofSeconds(2));
 
-        assertThat(ShortLeaseRules.waivedUntil(primary().doing(stop).mute(Postmaster.STOPPING).get()))
+        assertThat(
+                        ShortLeaseRules.waivedUntil(
+                                primary().doing(stop).mute(Postmaster.STOPPING).get()))
                 .hasValue(NOW + Duration.ofSeconds(20).toNanos());
         assertThat(ShortLeaseRules.waivedUntil(primary().doing(stop).get())).isEmpty();
-        assertThat(ShortLeaseRules.waivedUntil(primary().mute(Postmaster.STOPPING).get())).isEmpty();
+        assertThat(ShortLeaseRules.waivedUntil(primary().mute(Postmaster.STOPPING).get()))
+                .isEmpty();
     }
 
     @Test
     void aNewGuardAndARestoredEtcdCloseThePresentRevision() {
         Action present = new Action.EndGrants(standby().get().cluster().revision());
 
-        assertThat(ShortLeaseRules.firstClosing(standby().guard(it -> it.withClosed(ShortLease.NEW)).get())).contains(present);
-        assertThat(ShortLeaseRules.firstClosing(standby().guard(it -> it.withClosed(1_000_000)).get())).contains(present);
-        assertThat(ShortLeaseRules.firstClosing(standby().guard(it -> it.withClosed(5)).get())).isEmpty();
+        assertThat(
+                        ShortLeaseRules.firstClosing(
+                                standby().guard(it -> it.withClosed(ShortLease.NEW)).get()))
+                .contains(present);
+        assertThat(
+                        ShortLeaseRules.firstClosing(
+                                standby().guard(it -> it.withClosed(1_000_000)).get()))
+                .contains(present);
+        assertThat(ShortLeaseRules.firstClosing(standby().guard(it -> it.withClosed(5)).get()))
+                .isEmpty();
     }
 
     @Test
     void theLeaderNamesTheStandbysThatDoNotAnswer() {
-        Situation s = primary().guard(it -> it.withMissingKeys(Set.of(Situations.guardKey("n2")))).get();
+        Situation s =
+                primary().guard(it -> it.withMissingKeys(Set.of(Situations.guardKey("n2")))).get();
 
         assertThat(ShortLeaseRules.status(s, Optional.empty()).orElseThrow().unanswered())
                 .containsExactly(new MemberName("n2"));

@@ -60,11 +60,23 @@ public final class CutOffRows {
 
     private static Stream<Arguments> strict() {
         return Stream.of(
-                row("strict mode, and the standbys complain", complaints(), "server.stops-to-hand-over"),
-                row("its server has stopped", complaints().stopped(ClusterState.IN_PRODUCTION, false), "recovery.hands-over"),
-                row("the standbys are dead", primary().set("synchronous_mode_strict", true).silentMachine("n2", "n3"), LEADS),
+                row(
+                        "strict mode, and the standbys complain",
+                        complaints(),
+                        "server.stops-to-hand-over"),
+                row(
+                        "its server has stopped",
+                        complaints().stopped(ClusterState.IN_PRODUCTION, false),
+                        "recovery.hands-over"),
+                row(
+                        "the standbys are dead",
+                        primary().set("synchronous_mode_strict", true).silentMachine("n2", "n3"),
+                        LEADS),
                 row("it still reaches one", complaints().silentMachine("n2"), LEADS),
-                row("without strict mode it commits alone", complaints().set("synchronous_mode_strict", false), LEADS));
+                row(
+                        "without strict mode it commits alone",
+                        complaints().set("synchronous_mode_strict", false),
+                        LEADS));
     }
 
     private static Situations complaints() {

@@ -1,28 +1,26 @@
 package io.kumki.ha.standby;
 
-import io.kumki.ha.model.ShortLease;
-import io.kumki.ha.model.Memory;
-import java.util.function.UnaryOperator;
-import java.util.Map;
-import java.util.OptionalLong;
-import io.kumki.dcs.cluster.FastFailover;
 import static io.kumki.ha.RulesTest.row;
 import static io.kumki.ha.Situations.NOW;
 import static io.kumki.ha.Situations.peer;
 import static io.kumki.ha.Situations.standby;
 
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.Lsn;
-import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.dcs.cluster.Tags;
-import io.kumki.dcs.json.MemberJson;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.FastFailoverMemory;
 import io.kumki.ha.model.FastFailoverMemory.Freed;
 import io.kumki.ha.model.FastFailoverMemory.Silence;
+import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.PeerAnswer;
+import io.kumki.ha.model.ShortLease;
+import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
@@ -67,27 +65,48 @@ public final class FastFailoverRows {
                         "the primary took its key back",
                         suspects(Optional.of(new Freed(2, NOW))),
                         STREAMS),
-                row(
-                        "its successor is silent too",
-                        suspects(Optional.of(new Freed(1, NOW))),
-ASKS));
+                row("its successor is silent too", suspects(Optional.of(new Freed(1, NOW))), ASKS));
     }
 
     private static Stream<Arguments> shortLease() {
         return Stream.of(
-                row("beats arrive", agreed().guard(it -> it.withGrantedNanos(OptionalLong.empty())), WAITS),
+                row(
+                        "beats arrive",
+                        agreed().guard(it -> it.withGrantedNanos(OptionalLong.empty())),
+                        WAITS),
                 row("the last grant lasts", grantedAgo(2499).guard(it -> it.withClosed(0)), WAITS),
                 row("it has run out", grantedAgo(2500).guard(it -> it.withClosed(0)), CLOSES),
-                row("an earlier revision is closed", agreed().guard(it -> it.withClosed(REVISION - 1)), CLOSES),
+                row(
+                        "an earlier revision is closed",
+                        agreed().guard(it -> it.withClosed(REVISION - 1)),
+                        CLOSES),
                 row("a grant came just before the closing", grantedAgo(2499), WAITS),
                 row("the primary's guard isn't bound", agreed().guard(it -> it.withSeen(0)), WAITS),
-                row("it is bound to an earlier revision", agreed().guard(it -> it.withSeen(REVISION - 1)), WAITS),
-                row("the leader has no guard", agreed().change("n1", Situations::withoutGuardKey), STREAMS),
-                row("a voter that may not lead closes too", agreed().tagged(Map.of("nofailover", true)).guard(it -> it.withClosed(0)), CLOSES),
+                row(
+                        "it is bound to an earlier revision",
+                        agreed().guard(it -> it.withSeen(REVISION - 1)),
+                        WAITS),
+                row(
+                        "the leader has no guard",
+                        agreed().change("n1", Situations::withoutGuardKey),
+                        STREAMS),
+                row(
+                        "a voter that may not lead closes too",
+                        agreed().tagged(Map.of("nofailover", true)).guard(it -> it.withClosed(0)),
+                        CLOSES),
                 row("another voter may still grant", quorum(REVISION - 1), WAITS),
                 row("its grants have run out too", quorum(REVISION), FREES),
-                row("the whole network was down", grantedAgo(10_000).memory(silence(Optional.empty())), WAITS),
-                row("another machine has just returned", agreed().memory(silence(Optional.of(new Silence(new Lsn(1000), NOW, NOW, 1)))), WAITS));
+                row(
+                        "the whole network was down",
+                        grantedAgo(10_000).memory(silence(Optional.empty())),
+                        WAITS),
+                row(
+                        "another machine has just returned",
+                        agreed().memory(
+                                        silence(
+                                                Optional.of(
+                                                        new Silence(new Lsn(1000), NOW, NOW, 1)))),
+                        WAITS));
     }
 
     private static Situations grantedAgo(long millis) {
@@ -96,7 +115,9 @@ ASKS));
 
     private static Situations quorum(long lapsed) {
         return agreed().sync(1, "n1", "n2", "n3")
-                .heard("n3", peer(1000).withSilentLeader(Optional.of("n1")).withLapsedRevision(lapsed));
+                .heard(
+                        "n3",
+                        peer(1000).withSilentLeader(Optional.of("n1")).withLapsedRevision(lapsed));
     }
 
     private static UnaryOperator<Memory> silence(Optional<Silence> known) {
@@ -108,7 +129,9 @@ ASKS));
                 row("two members", suspects(Optional.empty()).without("n3"), FREES),
                 row(
                         "two members in strict mode",
-                        suspects(Optional.empty()).without("n3").set("synchronous_mode_strict", true),
+                        suspects(Optional.empty())
+                                .without("n3")
+                                .set("synchronous_mode_strict", true),
                         STREAMS),
                 row("the other standby shares the leader's site", unanswered().sites("aba"), FREES),
                 row(
@@ -146,7 +169,8 @@ ASKS));
                         afterStop(
                                 standby()
                                         .sync(1, "n1", "n2", "n3")
-                                        .set("synchronous_mode", "quorum").set("fast_failover", false)),
+                                        .set("synchronous_mode", "quorum")
+                                        .set("fast_failover", false)),
                         "election.wins"));
     }
 
@@ -166,13 +190,18 @@ ASKS));
 
     private static Situations suspects(Optional<Freed> freed) {
         FastFailoverMemory known =
-                new FastFailoverMemory(Optional.of(new Silence(new Lsn(1000), NOW, NOW, 0)), freed, false);
+                new FastFailoverMemory(
+                        Optional.of(new Silence(new Lsn(1000), NOW, NOW, 0)), freed, false);
         return standby()
                 .fastFailover()
                 .sync(0, "n1", "n2")
                 .set("synchronous_mode", true)
                 .silentMachine("n1")
-                .guard(it -> it.withSeen(REVISION).withClosed(REVISION).withGrantedNanos(OptionalLong.of(NOW - ShortLease.OVER_AFTER.toNanos())))
+                .guard(it ->
+                        it.withSeen(REVISION)
+                                .withClosed(REVISION)
+                                .withGrantedNanos(
+                                        OptionalLong.of(NOW - ShortLease.OVER_AFTER.toNanos())))
                 .memory(m -> m.inStandby(it -> it.withFastFailover(known)));
     }
 

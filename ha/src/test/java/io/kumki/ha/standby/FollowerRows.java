@@ -542,7 +542,8 @@ public final class FollowerRows {
                         status.pendingRestart(),
                         Optional.empty(),
                         false,
-                        Optional.empty(), 0),
+                        Optional.empty(),
+                        0),
                 old.wal(),
                 old.tags(),
                 old.leaseId());

@@ -131,9 +131,7 @@ final class PostgresMerge {
             defaults.putAll(
                     citus(
                             parameters,
-                            new CitusLinks(
-                                    role(roles, "superuser"),
-                                    settings.timing().ttl())));
+                            new CitusLinks(role(roles, "superuser"), settings.timing().ttl())));
         }
         Optional<ImageSetup.HbaFrame> frame =
                 node.image().flatMap(image -> image.hbaFrameUnder(settings));

@@ -113,7 +113,8 @@ class ListCommandTest {
                                                         false,
                                                         WaitLimit.DEFAULT))),
                                 false,
-                                Optional.empty(), 0));
+                                Optional.empty(),
+                                0));
     }
 
     @Test
