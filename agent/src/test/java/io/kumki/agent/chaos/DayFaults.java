@@ -58,8 +58,14 @@ final class DayFaults {
             case BLACKOUTS -> blips(event.size(percent), () -> hosts.blackOut(primary.name));
             case NETWORK_BLACKOUT -> during(length, hosts::blackOutAll);
             case FLOOD -> flood(length);
-            case COMPUTING -> DayLoads.compute(primary, length);
-            case BURST -> DayLoads.burst(primary, length);
+            case COMPUTING -> {
+                DayLoads.isolateCores(hosts, primary);
+                DayLoads.compute(primary, length);
+            }
+            case BURST -> {
+                DayLoads.isolateCores(hosts, primary);
+                DayLoads.burst(primary, length);
+            }
             case OVERLOAD -> DayLoads.overload(hosts, options.home(), length);
             case SLOW_DISK -> DayLoads.slowDisk(primary);
             case CRASH -> crash();

@@ -32,7 +32,30 @@ final class DayLoads {
     private static final String BULK =
             "INSERT INTO bulk SELECT repeat('x', 1000) FROM generate_series(1, 6000)";
 
+    private static final Path CORES = Path.of("/sys/fs/cgroup/cpu");
+
     private DayLoads() {}
+
+    /**
+     * Lets the primary's sessions compete only with its own agent, guard and etcd member, as on a
+     * machine of its own. Otherwise they would starve the other hosts too.
+     */
+    static void isolateCores(Hosts hosts, ChaosNode primary) throws IOException {
+        Path group = CORES.resolve("kumki-chaos-" + primary.name);
+        if (!Files.exists(CORES.resolve("cpu.shares"))) {
+            throw new IllegalStateException("this load needs the control group " + CORES);
+        }
+        Files.createDirectories(group);
+        for (long pid : hosts.processes(primary.name)) {
+            try {
+                Files.writeString(group.resolve("cgroup.procs"), Long.toString(pid));
+            } catch (IOException e) {
+                if (ProcessHandle.of(pid).isPresent()) {
+                    throw e;
+                }
+            }
+        }
+    }
 
     /** All sessions log in first, and then compute until the same moment. */
     static void compute(ChaosNode primary, Duration length) throws SQLException {

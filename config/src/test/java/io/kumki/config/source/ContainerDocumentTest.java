@@ -70,10 +70,10 @@ class ContainerDocumentTest {
     void everyPortAndEveryVariableOfTheComposeFilesIsNamed() throws IOException {
         String exposed =
                 String.join(" ", found("Dockerfile", "(?m)^EXPOSE (.*)$")).replace(" ", " and ");
-        assertThat(exposed).isEqualTo("5432 and 6432 and 8008");
+        assertThat(exposed).isEqualTo("5432 and 6432 and 8008 and 8008/udp");
         assertThat(manual())
                 .contains(
-                        "| ports | 5432 PostgreSQL, 6432 the optional [pooler](../tasks/pooler.md), 8008 REST |");
+                        "| ports | 5432 PostgreSQL, 6432 the optional [pooler](../tasks/pooler.md), 8008 REST. For [fast failover](../options/fast-failover.md), members also need UDP");
         String readme = Files.readString(TOP.resolve("compose/README.md"));
         for (String file : new String[] {"compose/ha.yml", "compose/defaults.yml"}) {
             assertThat(readme)

@@ -6,6 +6,7 @@ import io.kumki.agent.time.StoppedClock;
 import io.kumki.config.HostPort;
 import io.kumki.ha.Situations;
 import io.kumki.ha.model.Machines;
+import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.Situation;
 import java.util.Optional;
 import java.util.Set;
@@ -17,7 +18,9 @@ class PoolerRoutesTest {
     private final StoppedClock clock = new StoppedClock();
     private final AtomicInteger changes = new AtomicInteger();
     private final Situation leads = Situations.leader().get();
-    private final Situation held = leads.withMachines(new Machines(Set.of(), true));
+    private final Situation held =
+            leads.withMachines(
+                    new Machines(Set.of(), ShortLease.NONE.withState(ShortLease.State.HELD)));
 
     @SuppressWarnings("NullAway") // the search asks no member here
     private final PoolerRoutes routes =
