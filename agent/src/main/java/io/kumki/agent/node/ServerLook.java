@@ -60,6 +60,7 @@ final class ServerLook {
                                     server.postmaster(),
                                     Optional.empty(),
                                     server.pendingRestart())
+                            .withRefuses(parts.server().isOverloaded())
                             .withHealth(server.health())
                             .withClientsHeldOff(server.clientsHeldOff());
                 })

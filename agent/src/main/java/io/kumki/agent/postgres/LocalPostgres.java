@@ -119,6 +119,11 @@ public final class LocalPostgres implements PostgresServer {
         observations.isHeld(held);
     }
 
+    @Override
+    public boolean isOverloaded() {
+        return operations.isOverloaded();
+    }
+
     private LocalServer observeWhole() throws IOException, InterruptedException {
         LocalServer seen = operations.observe();
         // runs outside the loop iteration, because it may start programs; the next observation has

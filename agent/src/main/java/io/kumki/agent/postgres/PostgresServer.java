@@ -58,6 +58,11 @@ public interface PostgresServer {
      */
     void isHeld(boolean held);
 
+    /** Whether a lack of CPU time explains an observation that is late. Doesn't block. */
+    default boolean isOverloaded() {
+        return false;
+    }
+
     /** Begins to end the sessions that the standby's replay waits for, and logs them. */
     default void unblockReplay() {}
 

@@ -208,6 +208,10 @@ final class ServerOperations {
         return orphans.noneCanRun();
     }
 
+    boolean isOverloaded() {
+        return observer.isOverloaded();
+    }
+
     ArchiveWatch archive() {
         return archive;
     }

@@ -63,8 +63,10 @@ final class DayLoads {
         while (sessions.size() < COMPUTING_SESSIONS) {
             sessions.add(Client.connect(Client.url(primary, 5432)));
         }
+        // a loop in PL/pgSQL would take a snapshot in each round, whose lock keeps all commits
+        // waiting
         String sql =
-                "DO $$ BEGIN WHILE clock_timestamp() < '%s' LOOP END LOOP; END $$"
+                "SELECT FROM (SELECT generate_series(1, 1e18::bigint)) rounds WHERE clock_timestamp() > '%s' LIMIT 1"
                         .formatted(Instant.now().plus(length));
         Queue<SQLException> failures = new ConcurrentLinkedQueue<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {

@@ -24,7 +24,7 @@ import java.util.TreeMap;
  * @param clientsHeldOff whether the server's {@code pg_hba.conf} lets in only the cluster's own
  *     roles
  * @param refuses whether it is alive, although it gave no answer in time. It has sent an error or a
- *     late answer, works on a login, or writes WAL
+ *     late answer, works on a login, writes WAL, or waits for the CPU
  * @param promotionAsked whether an agent has asked this standby for a promotion. The request can't
  *     be withdrawn, and may take effect minutes later
  */

@@ -73,6 +73,11 @@ public final class ServerObserver {
     private final AtomicReference<String> lastError = new AtomicReference<>("");
     private final AtomicBoolean shutOut = new AtomicBoolean();
     private final WalProgress wal = new WalProgress(System::nanoTime);
+    private final RunQueue load =
+            new RunQueue(
+                    Path.of("/proc/loadavg"),
+                    Runtime.getRuntime().availableProcessors(),
+                    System::nanoTime);
     private final ClockWatch clocks = new ClockWatch();
     private final ReplayedTimeline replayed;
     private final AcceptWatch accepts;
@@ -118,6 +123,7 @@ public final class ServerObserver {
     }
 
     public LocalServer observe() {
+        load.look();
         Optional<ProcessIdentity> postmaster = postmaster();
         DataDirectory data = data(postmaster.isPresent());
         if (postmaster.isEmpty()) {
@@ -177,7 +183,8 @@ public final class ServerObserver {
     /** The sessions' commits don't excuse a postmaster that hangs, because no client can log in. */
     private boolean isOnlySlow(ProcessIdentity postmaster) {
         return !accepts.hangs(postmaster)
-                && (heartbeat.onlyAwaitsLogin(postmaster)
+                && (load.isLong()
+                        || heartbeat.onlyAwaitsLogin(postmaster)
                         || wal.advances(installation.walDirectory()));
     }
 
@@ -203,6 +210,7 @@ public final class ServerObserver {
 
     /** The observation of a server that runs but doesn't answer in time. */
     public LocalServer observeWithoutQuery() {
+        load.look();
         Optional<ProcessIdentity> postmaster = postmaster();
         Postmaster state =
                 postmaster.isEmpty()
@@ -219,6 +227,11 @@ public final class ServerObserver {
                         withPromotion(
                                 seen.withRefuses(seen.running() && isOnlySlow(running)), running))
                 .orElse(seen);
+    }
+
+    /** See {@link RunQueue}. Doesn't block. */
+    public boolean isOverloaded() {
+        return load.isLong();
     }
 
     /** Whether the server refused the agent's last connection. */
