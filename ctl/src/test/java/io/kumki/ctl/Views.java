@@ -18,12 +18,15 @@ import io.kumki.dcs.cluster.SyncState;
 import io.kumki.dcs.cluster.Tags;
 import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.dcs.cluster.Volumes;
+import io.kumki.dcs.json.JsonText;
+import io.kumki.dcs.json.MemberJson;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** Cluster views for tests: a healthy cluster, and what differs from it. */
 public final class Views {
@@ -87,6 +90,15 @@ public final class Views {
     public Views status(String name, Member.Status status) {
         Member old = present(name);
         return member(new Member(old.name(), old.addresses(), status, old.wal(), old.tags(), 1));
+    }
+
+    public Views withLeaseGuards() {
+        for (Member member : List.copyOf(members.values())) {
+            Map<String, @Nullable Object> key = MemberJson.tree(member);
+            key.put("guard", Map.of("key", "0".repeat(32)));
+            member(MemberJson.read(member.name(), JsonText.write(key), member.leaseId()).value());
+        }
+        return this;
     }
 
     public Views wal(String name, Member.WalProgress wal) {

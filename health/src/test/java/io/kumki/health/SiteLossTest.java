@@ -45,6 +45,9 @@ class SiteLossTest {
     void threeZonesSurvive() {
         scene.sites("a", "b", "c");
         assertReply(
+                "healthy", "yes: without the site a, postgresql1 would take over within seconds");
+        scene.config("'fast_failover': false");
+        assertReply(
                 "healthy",
                 "yes: without the site a, postgresql1 would take over when the lease runs out (at most 30 s, and up to 25 s more if the backups' repository is lost too), with every synchronous commit; checked just now");
     }

@@ -39,7 +39,7 @@ final class Observations {
     private final BooleanSupplier noProcessCanRun;
     private final Executor threads;
     private volatile Optional<LocalServer> last = Optional.empty();
-    private final Set<CompletableFuture<LocalServer>> awaited = ConcurrentHashMap.newKeySet();
+    private final Set<Runnable> awaited = ConcurrentHashMap.newKeySet();
     private volatile boolean held;
 
     Observations(
@@ -67,8 +67,9 @@ final class Observations {
     private CompletableFuture<LocalServer> query() {
         CompletableFuture<LocalServer> answer =
                 withQuery.call().orTimeout(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-        awaited.add(answer);
-        return answer.whenComplete((_, _) -> awaited.remove(answer))
+        Runnable giveUp = () -> answer.completeExceptionally(new TimeoutException());
+        awaited.add(giveUp);
+        return answer.whenComplete((_, _) -> awaited.remove(giveUp))
                 .exceptionallyCompose(failure ->
                         failure.getCause() instanceof TimeoutException
                                 ? fallBack()
@@ -79,7 +80,7 @@ final class Observations {
     void isHeld(boolean now) {
         held = now;
         if (now) {
-            awaited.forEach(answer -> answer.completeExceptionally(new TimeoutException()));
+            awaited.forEach(Runnable::run);
         }
     }
 

@@ -134,7 +134,7 @@ class ShortLeaseIT {
                 assertThat(answer.getLong(16)).isEqualTo(REVISION);
                 assertThat(answer.getLong(24)).isEqualTo(round);
                 assertThat(answer.getLong(SIGNED_BYTES))
-                        .isEqualTo(signature(standby.key(), answer));
+                        .isEqualTo(signature(standby.key(), answer.array()));
 
                 // an answer to one of these would arrive before that of the next round
                 byte[] changed = beat(standby.key(), REVISION + 1, round);
@@ -152,11 +152,11 @@ class ShortLeaseIT {
         ByteBuffer packet = ByteBuffer.allocate(SIGNED_BYTES + Long.BYTES);
         packet.putInt(hash(key).hashBytes(new byte[0]).asInt()).putInt(1);
         packet.putLong(BOUND_BEAT).putLong(revision).putLong(sent);
-        return packet.putLong(signature(key, packet)).array();
+        return packet.putLong(signature(key, packet.array())).array();
     }
 
-    private static long signature(String key, ByteBuffer packet) {
-        return hash(key).hashBytes(packet.array(), 0, SIGNED_BYTES).asLong();
+    private static long signature(String key, byte[] packet) {
+        return hash(key).hashBytes(packet, 0, SIGNED_BYTES).asLong();
     }
 
     private static HashFunction hash(String key) {

@@ -249,7 +249,9 @@ class CheckCommandsTest {
 
     @Test
     void doctor_finds_nothing_in_a_healthy_cluster() {
-        views.config(Map.of("synchronous_mode", true)).sync("postgresql0", "postgresql1");
+        views.withLeaseGuards()
+                .config(Map.of("synchronous_mode", true))
+                .sync("postgresql0", "postgresql1");
         assertThat(run("doctor --skip sql,clocks"))
                 .isEqualTo(
                         new Result(

@@ -15,7 +15,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.postgresql.PGConnection;
 
 /**
  * Tells a drain when the requests from before it have ended (ADR 30).
@@ -28,7 +27,7 @@ public final class RunningRequests implements BalancerDrain.Requests {
 
     private static final String PROCESSES =
             """
-            SELECT pid, %s AND usename <> %s AND (xact_start < own.began
+            SELECT pid, pid = pg_backend_pid(), %s AND usename <> %s AND (xact_start < own.began
               OR backend_start BETWEEN now() - ? * interval '1 ms' AND own.began)
             FROM pg_stat_activity,
               (SELECT backend_start AS began FROM pg_stat_activity WHERE pid = pg_backend_pid()) own
@@ -40,7 +39,7 @@ public final class RunningRequests implements BalancerDrain.Requests {
 
     private static final Duration STEP = Duration.ofMillis(15);
 
-    private record Process(long pid, boolean runsRequest) {}
+    private record Backend(long pid, boolean isOwn, boolean runsRequest) {}
 
     private final Supplier<PostgresConfig> config;
 
@@ -65,16 +64,16 @@ public final class RunningRequests implements BalancerDrain.Requests {
     }
 
     private static boolean anyRuns(Connection connection, Duration longest) throws SQLException {
-        List<Process> listed =
+        List<Backend> listed =
                 Sql.rows(
                         connection,
-                        row -> new Process(row.getLong(1), row.getBoolean(2)),
+                        row -> new Backend(row.getLong(1), row.getBoolean(2), row.getBoolean(3)),
                         PROCESSES,
                         longest.toMillis());
-        return listed.stream().anyMatch(Process::runsRequest)
+        return listed.stream().anyMatch(Backend::runsRequest)
                 || anyLogsIn(
-                        connection.unwrap(PGConnection.class).getBackendPID(),
-                        listed.stream().map(Process::pid).toList(),
+                        listed.stream().filter(Backend::isOwn).findFirst().orElseThrow().pid(),
+                        listed.stream().map(Backend::pid).toList(),
                         longest);
     }
 
