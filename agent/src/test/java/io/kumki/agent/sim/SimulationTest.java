@@ -99,13 +99,13 @@ class SimulationTest {
                         Mode.FAST,
                         (Function<Situation, Decision>) BrokenRules::freesTooEarly,
                         "the fence",
-                        1L),
+                        3L),
                 argumentSet(
                         "a standby frees the key without the guard's promise",
                         Mode.FAST,
                         (Function<Situation, Decision>) BrokenRules::assumesPromise,
                         "the fence",
-                        1L),
+                        15L),
                 argumentSet(
                         "a primary that answers counts as healthy",
                         Mode.SICK,
@@ -141,7 +141,7 @@ class SimulationTest {
                         Mode.UPGRADE,
                         (Function<Situation, Decision>) BrokenRules::startsReserve,
                         "linked data is never started",
-                        2L),
+                        4L),
                 argumentSet(
                         "a snapshot may lead",
                         Mode.SNAPSHOT,
@@ -189,7 +189,7 @@ class SimulationTest {
                         Mode.REINIT,
                         (Function<Situation, Decision>) BrokenRules::startsInterruptedCopy,
                         "unfinished copies are never started",
-                        7L),
+                        9L),
                 argumentSet(
                         "a name proves leadership",
                         Mode.NAMESAKE,
@@ -219,13 +219,13 @@ class SimulationTest {
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::comparesNothing,
                         "the best wins",
-                        255L),
+                        580L),
                 argumentSet(
                         "no comparison of logs before following",
                         Mode.PLAIN,
                         (Function<Situation, Decision>) BrokenRules::followsUnseen,
                         "nobody is sent to another's log",
-                        55L),
+                        40L),
                 argumentSet(
                         "hand-over without the last record",
                         Mode.PLAIN,
@@ -237,7 +237,7 @@ class SimulationTest {
                         Mode.SYNC,
                         (Function<Situation, Decision>) BrokenRules::letsClientsIn,
                         "what a client sees is never lost",
-                        129L),
+                        18L),
                 argumentSet(
                         "in maintenance mode old data may lead",
                         Mode.PAUSED,
@@ -249,7 +249,7 @@ class SimulationTest {
                         Mode.RESTORED,
                         (Function<Situation, Decision>) BrokenRules::believesEveryBackup,
                         "no acknowledged commit is lost",
-                        505L));
+                        232L));
     }
 
     @ParameterizedTest
