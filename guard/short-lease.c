@@ -284,7 +284,7 @@ static struct state *map_state(int directory) {
     if (mapped == MAP_FAILED) return NULL;
     if (mapped->format == FORMAT) return mapped;
     /* an earlier guard may have granted a beat just now */
-    *mapped = (struct state) {.closed = -1, .granted = now() - LATE};
+    *mapped = (struct state) {.closed = -1, .granted = now()};
     if (getrandom(&mapped->key, sizeof mapped->key, 0) != sizeof mapped->key) return NULL;
     mapped->format = FORMAT;
     return mapped;

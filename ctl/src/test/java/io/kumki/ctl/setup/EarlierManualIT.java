@@ -47,6 +47,14 @@ class EarlierManualIT {
                             NEW,
                             "there is one set of defaults"),
                     new Difference(
+                            "-kumki.yml.bootstrap.dcs.fast_failover (true|false)",
+                            NEW,
+                            "fast failover is the default"),
+                    new Difference(
+                            "\\+kumki.yml.bootstrap.dcs.default_stall_timeout 30",
+                            NEW,
+                            "it applies only if fast failover is switched off later"),
+                    new Difference(
                             "-(haproxy pooled |connections.env \\w*POOLER_).*",
                             NEW,
                             "a cluster has poolers only on request"),
