@@ -20,7 +20,10 @@ class OwnLineIT {
 
     private static final Duration LIMIT = Duration.ofSeconds(120);
 
-    private final TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL);
+    /** In failsafe mode, an old leader would ask the survivor before it needs the archive. */
+    private final TestCluster cluster =
+            TestCluster.prepare(2, new TestCluster.Settings(20, 2, 5, "failsafe_mode: false", ""));
+
     private final TestNode first = cluster.nodes.getFirst();
     private final TestNode second = cluster.nodes.getLast();
 
