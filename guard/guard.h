@@ -48,7 +48,8 @@ struct key {
     uint64_t half[2];
 };
 
-enum kind { BEAT = 1, BOUND_BEAT, GRANT, REFUSAL };
+/* A probe only asks whether packets pass in both directions, and its echo grants nothing. */
+enum kind { BEAT = 1, BOUND_BEAT, GRANT, REFUSAL, PROBE, ECHO };
 
 /* A beat or its answer, which repeats the beat's revision and time. */
 struct message {

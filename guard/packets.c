@@ -152,7 +152,8 @@ void answer_beats(int listener, const struct key *own, enum kind (*answer)(struc
                                 .msg_control = info, .msg_controllen = sizeof info};
         ssize_t length = recvmsg(listener, &header, MSG_TRUNC);
         if (length < 0) return;
-        if (!unpack(&packet, length, own, own, &message) || (message.kind != BEAT && message.kind != BOUND_BEAT)) continue;
+        if (!unpack(&packet, length, own, own, &message)) continue;
+        if (message.kind != BEAT && message.kind != BOUND_BEAT && message.kind != PROBE) continue;
         if ((message.kind = answer(message)) == 0) continue;
         packet = pack(ntohl(packet.from), tag(own), message, own);
         clear_interface(&header);
@@ -166,7 +167,7 @@ int receive_answer(int sender, const struct key *own, const struct key *grantor,
         struct packet packet;
         ssize_t length = recv(sender, &packet, sizeof packet, MSG_TRUNC);
         if (length < 0) return 0;
-        if (unpack(&packet, length, own, grantor, answer) && (answer->kind == GRANT || answer->kind == REFUSAL)) return 1;
+        if (unpack(&packet, length, own, grantor, answer) && (answer->kind == GRANT || answer->kind == REFUSAL || answer->kind == ECHO)) return 1;
     }
     return 0;
 }

@@ -34,6 +34,8 @@
 
 /* The interval after a beat was lost. */
 #define REPEAT (50 * MILLI)
+/* A standby that hasn't answered for this long gets only probes. If just its answers are lost, beats would keep it from taking over. */
+#define UNANSWERED (500 * MILLI)
 /* The interval at which a hold looks for a server that is starting. */
 #define SEARCH (10 * MILLI)
 /* How long a guard without an agent waits for another beat. */
@@ -51,6 +53,7 @@ struct target {
     char address[48];
     int port;
     long long answered; /* when the last beat was sent that it granted */
+    long long echoed;   /* when its last echo arrived */
     long long asked;    /* when it was first asked */
     int refused;
 };
@@ -79,6 +82,7 @@ static long long next_beat, last_sequence;
 static enum kind answer(struct message beat) {
     if (state->closed < 0) return 0;
     if (beat.revision <= state->closed) return REFUSAL;
+    if (beat.kind == PROBE) return ECHO;
     /* a copy of an old beat must not make a dead primary look alive */
     if (beat.revision == state->last.revision && beat.sent <= state->last.sent) return 0;
     state->last = beat;
@@ -122,12 +126,26 @@ static long long lease_start(void) {
     return start;
 }
 
+static int needs_probe(const struct target *standby) {
+    return state->bound && now() - standby->answered > UNANSWERED && now() - standby->echoed > UNANSWERED;
+}
+
+static void note_echo(struct target *standby, long long sent) {
+    if (now() - sent > LEASE) return;
+    if (needs_probe(standby)) next_beat = 0;
+    standby->echoed = now();
+}
+
 static void receive_answers(void) {
     for (int i = 0; i < state->count; i++) {
         struct target *standby = grantor(&state->targets[i].key);
         struct message got;
         for (int n = 0; n < 64 && senders[i] >= 0 && receive_answer(senders[i], &state->key, &standby->key, &got); n++) {
             if (got.revision != state->revision || standby->refused || got.sent > now()) continue;
+            if (got.kind == ECHO) {
+                note_echo(standby, got.sent);
+                continue;
+            }
             /* a refusal ends the grant at once, which matters if this machine's clock stood still */
             standby->refused = got.kind == REFUSAL;
             if (standby->refused) standby->answered = LONG_AGO;
@@ -137,9 +155,10 @@ static void receive_answers(void) {
 }
 
 static void send_beats(void) {
-    struct message beat = {state->bound ? BOUND_BEAT : BEAT, state->revision, now()};
+    struct message beat = {BEAT, state->revision, now()};
     for (int i = 0; i < state->count; i++) {
         const struct target *target = &state->targets[i];
+        beat.kind = needs_probe(grantor(&target->key)) ? PROBE : state->bound ? BOUND_BEAT : BEAT;
         if (senders[i] < 0) senders[i] = open_sender(target->address, &state->key);
         if (senders[i] >= 0) send_beat(senders[i], target->address, target->port, &state->key, &target->key, beat);
     }
@@ -158,6 +177,7 @@ static void take_beat_order(const char *text) {
         const struct target *before = grantor(&to->key);
         int is_first = to == targets || !same(&to[-1].key, &to->key), kept = before != NULL && revision == state->revision && is_first;
         to->answered = kept ? before->answered : LONG_AGO;
+        to->echoed = LONG_AGO;
         to->refused = kept && before->refused;
         to->asked = before == NULL || now() - before->answered < LATE ? now() : before->asked;
         to++;
