@@ -6,14 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.dcs.TimeLimit;
-import java.net.InetAddress;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -29,12 +24,6 @@ class PoolerCheckIT {
     private static final int CLIENTS = 16;
     private static final int SWITCHOVERS = Integer.getInteger("kumki.pooler.switchovers", 2);
     private static final int RESTARTS = Math.ceilDiv(SWITCHOVERS, 4);
-
-    private static final String PASSWORD_LOOKUPS =
-            "SELECT string_agg(pid::text, ',') FROM pg_stat_activity WHERE usename = 'kumki_pooler'";
-
-    /** The first message of the role {@code app}: its length, the protocol 3.0, and the name. */
-    private static final String LOGIN = "\0\0\0\22\0\3\0\0user\0app\0\0";
 
     private TestCluster cluster;
     private TestPoolers poolers;
@@ -142,7 +131,7 @@ class PoolerCheckIT {
     }
 
     /**
-     * Some sessions are frozen, so that their connections stay open like those of a machine without
+     * One session is frozen, so that its connection stays open like that of a machine without
      * power.
      */
     private void killedPrimary() throws Exception {
@@ -152,18 +141,10 @@ class PoolerCheckIT {
                 "a synchronous standby",
                 () -> cluster.states().containsValue("sync_standby streaming"));
         try (Connection writer = poolers.connect(survivor);
-                Connection stuck = poolers.connect(survivor);
-                Socket login =
-                        new Socket(InetAddress.getLoopbackAddress(), poolers.port(survivor))) {
+                Connection stuck = poolers.connect(survivor)) {
             query(stuck, "BEGIN");
-            List<Long> frozen =
-                    Stream.of(query(stuck, "SELECT pg_backend_pid()"), old.query(PASSWORD_LOOKUPS))
-                            .flatMap(pids -> Stream.of(pids.split(",")))
-                            .map(Long::valueOf)
-                            .toList();
-            frozen.forEach(session -> TestNode.signal("STOP", session));
-            login.setSoTimeout((int) TestCluster.HEALTHY.toMillis());
-            login.getOutputStream().write(LOGIN.getBytes(StandardCharsets.US_ASCII));
+            long session = Long.parseLong(query(stuck, "SELECT pg_backend_pid()"));
+            TestNode.signal("STOP", session);
             try {
                 for (int i = 0; i < 100; i++) {
                     query(writer, "INSERT INTO pooled VALUES (-1)");
@@ -171,11 +152,9 @@ class PoolerCheckIT {
                 cluster.killAndExpire(old);
                 poolers.awaitLeadingTo(cluster.awaitLeaderOtherThan(old, TestCluster.HEALTHY));
                 assertThatThrownBy(() -> query(stuck, "COMMIT")).isInstanceOf(SQLException.class);
-                assertThat(login.getInputStream().read()).as("the waiting login").isEqualTo('E');
                 assertThat(survivor.logText()).contains("still waiting for the former primary");
             } finally {
-                frozen.forEach(session ->
-                        ProcessHandle.of(session).ifPresent(ProcessHandle::destroyForcibly));
+                ProcessHandle.of(session).ifPresent(ProcessHandle::destroyForcibly);
             }
         }
         for (TestNode node : cluster.others(old)) {

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends the transactions and logins that still wait for a former primary. On a dead machine they
- * would hang, and keep their places in the pool. Calls block.
+ * Ends the transactions that still wait for a former primary. On a dead machine they would hang,
+ * and keep their places in the pool. Calls block.
  */
 record OldTransactions(AdminConsole admin, PoolerProcess process) {
 
@@ -42,20 +42,20 @@ record OldTransactions(AdminConsole admin, PoolerProcess process) {
                         .filter(client -> links.contains(client.get("ptr")))
                         .toList();
         // the column and the command exist from 1.24
-        boolean killsSingly = clients.stream().allMatch(client -> client.containsKey("id"));
-        if (killsSingly && !clients.isEmpty()) {
+        if (clients.stream().allMatch(client -> client.containsKey("id"))) {
             for (Map<String, String> client : clients) {
                 admin.run("KILL_CLIENT " + client.get("id"));
             }
-            LOG.atWarn()
-                    .addKeyValue("clients", clients.size())
-                    .log(
-                            "disconnected the pooler's clients that were still waiting for the former primary");
+            if (!clients.isEmpty()) {
+                LOG.atWarn()
+                        .addKeyValue("clients", clients.size())
+                        .log(
+                                "disconnected the pooler's clients that were still waiting for the former primary");
+            }
+            return;
         }
-        // no version lists a client whose password is being looked up
         for (String database :
                 servers.stream()
-                        .filter(server -> !killsSingly || LoginRole.NAME.equals(server.get("user")))
                         .map(server -> server.getOrDefault("database", ""))
                         .distinct()
                         .toList()) {
@@ -66,9 +66,7 @@ record OldTransactions(AdminConsole admin, PoolerProcess process) {
             LOG.atWarn()
                     .addKeyValue("database", database)
                     .log(
-                            killsSingly
-                                    ? "disconnected the pooler's clients of a database, because a login was still waiting for the former primary"
-                                    : "disconnected the pooler's clients, because some were still waiting for the former primary. PgBouncer 1.24 or newer would keep the others");
+                            "disconnected the pooler's clients, because some were still waiting for the former primary. PgBouncer 1.24 or newer would keep the others");
         }
     }
 
