@@ -153,7 +153,10 @@ final class ChaosNode {
                                                 .toList()),
                                 parameters().indent(4).stripTrailing(),
                                 smallest ? "" : "lease_guard: required",
-                                smallest ? "" : REJOINS.indent(6).stripTrailing(),
+                                // without fsync, a failed volume loses the WAL that a rewind needs
+                                smallest && !options.hasVolumes()
+                                        ? ""
+                                        : REJOINS.indent(6).stripTrailing(),
                                 (smallest ? ACCESS.indent(2) : "    - data-checksums")
                                         .stripTrailing(),
                                 smallest ? "" : ACCESS.indent(2).stripTrailing(),
