@@ -52,7 +52,7 @@ final class Fences {
                                 "the fence: "
                                         + name
                                         + " serves clients after a standby has freed its key, which "
-                                        + successor.orElse("nobody")
+                                        + successor.orElse("no member")
                                         + " holds");
             }
         }
