@@ -106,6 +106,8 @@ void prepare_hold(const char *path, int urgent) {
 
 /* Call it again in every turn of the hold, because a server may be starting. Returns whether there is a postmaster. */
 int hold_server(const char *path, int again) {
+    /* a long hold must not read the data directory again, because the same outage may hang its volume */
+    if (again && server != 0 && lives(server)) return 1;
     long before = server;
     forget_if_old();
     int runs = follow_postmaster(path);
