@@ -31,6 +31,7 @@ struct place {
 
 int find_place(const char *path, struct place *data);
 int lives(long pid);
+long parent_of(long pid);
 long named(const struct place *data);
 long postmaster(const struct place *data);
 int visit_processes(const struct place *data, int (*visit)(pid_t pid, int signal), int signal);

@@ -7,11 +7,8 @@
 #include "guard.h"
 
 #include <dirent.h>
-#include <fcntl.h>
 #include <signal.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #define REFRESH (2 * SECOND)
 #define OUTDATED (10 * SECOND)
@@ -33,14 +30,6 @@ static struct list known, next, suspended;
 static long server;
 static long long refreshed;
 static int is_complete;
-
-static long parent_of(pid_t pid) {
-    char path[64], text[256], state;
-    long parent;
-    snprintf(path, sizeof path, "/proc/%d/stat", pid);
-    char *after = read_text(AT_FDCWD, path, text, sizeof text) == 0 ? strrchr(text, ')') : NULL;
-    return after != NULL && sscanf(after, ") %c %ld", &state, &parent) == 2 ? parent : 0;
-}
 
 /* Returns whether there was memory for it. */
 static int add(struct list *list, struct process process) {

@@ -6,7 +6,9 @@ import io.kumki.agent.postgres.InstalledPostgres;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -26,6 +28,7 @@ class LeaseGuardIT {
     void serverIsDownBeforeTheLeaseEnds() throws Exception {
         try (TestCluster cluster = TestCluster.prepare(2, TestCluster.Settings.USUAL.withTtl(5))) {
             renameServer(cluster.nodes.getFirst());
+            hideServer(cluster.nodes.getLast());
             cluster.nodes.getFirst().start();
             cluster.awaitLeader(LIMIT);
             cluster.nodes.getLast().start();
@@ -82,6 +85,30 @@ class LeaseGuardIT {
         Path named = node.dir.resolve("pg-of-lease-guard-it");
         Files.createSymbolicLink(named, Path.of(InstalledPostgres.BIN + "/postgres"));
         node.set("postgresql.bin_name", "{postgres: " + named + "}");
+    }
+
+    /** Its working directory and memory become unreadable in /proc, as with a file capability. */
+    private static void hideServer(TestNode node) throws IOException, InterruptedException {
+        Path source = node.dir.resolve("hide.c");
+        Path library = node.dir.resolve("hide.so");
+        Path program = node.dir.resolve("hidden-postgres");
+        Files.writeString(
+                source,
+                """
+                #include <sys/prctl.h>
+                __attribute__((constructor)) static void hide(void) { prctl(PR_SET_DUMPABLE, 0); }
+                """);
+        ProcessBuilder gcc =
+                new ProcessBuilder("gcc", "-shared", "-o", library.toString(), source.toString());
+        assertThat(gcc.inheritIO().start().waitFor()).isZero();
+        Files.writeString(
+                program,
+                "#!/bin/sh\nLD_PRELOAD=%s exec %s/postgres \"$@\"\n"
+                        .formatted(library, InstalledPostgres.BIN));
+        for (Path file : List.of(library, program)) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwxr-xr-x"));
+        }
+        node.set("postgresql.bin_name", "{postgres: " + program + "}");
     }
 
     @Test
