@@ -39,7 +39,7 @@ public record Endpoint(
     public enum Protection {
         OPEN,
         PROTECTED,
-        /** Protected, but {@code allowlist_include_members} has no effect, as in Patroni. */
+        /** Protected, but the leader must also pass while etcd is unreachable. */
         FAILSAFE
     }
 

@@ -52,11 +52,13 @@ public record RequestAccess(RestConfig config, Networks networks) {
             return Future.succeededFuture(foreign);
         }
         if (config.isUnprotected()) {
-            return admitsByDefault(vertx, request, protection, view)
-                    .map(admitted -> admitted ? Optional.empty() : Optional.of(MEMBERS_ONLY));
+            return view.snapshot().settings().restMembersOnly()
+                    ? isFromMember(vertx, request, protection, view)
+                            .map(admitted ->
+                                    admitted ? Optional.empty() : Optional.of(MEMBERS_ONLY))
+                    : Future.succeededFuture(Optional.empty());
         }
-        boolean withMembers =
-                protection != Protection.FAILSAFE && config.allowlist().includeMembers();
+        boolean withMembers = config.allowlist().includeMembers();
         if (config.allowlist().entries().isEmpty() && !withMembers) {
             return Future.succeededFuture(certificateRefusal(request));
         }
@@ -66,6 +68,14 @@ public record RequestAccess(RestConfig config, Networks networks) {
         }
         if (!withMembers) {
             return Future.succeededFuture(Optional.of(DENIED));
+        }
+        if (protection == Protection.FAILSAFE) {
+            // etcd may be down, so the remembered members count. An unknown leader passes only
+            // without entries
+            Protection asked =
+                    config.allowlist().entries().isEmpty() ? protection : Protection.PROTECTED;
+            return isFromMember(vertx, request, asked, view)
+                    .map(admitted -> admitted ? certificateRefusal(request) : Optional.of(DENIED));
         }
         List<Member> members = Probes.of(view).allMembers().toList();
         return vertx.executeBlocking(() -> anyIsAt(members, client))
@@ -83,11 +93,8 @@ public record RequestAccess(RestConfig config, Networks networks) {
         return check(vertx, request, Protection.PROTECTED, view).map(Optional::isEmpty);
     }
 
-    private static Future<Boolean> admitsByDefault(
+    private static Future<Boolean> isFromMember(
             Vertx vertx, HttpServerRequest request, Protection protection, NodeView view) {
-        if (!view.snapshot().settings().restMembersOnly()) {
-            return Future.succeededFuture(true);
-        }
         InetAddress client = client(request);
         String token = Objects.requireNonNullElse(request.getHeader(ApiToken.HEADER), "");
         MembersOnly rule =

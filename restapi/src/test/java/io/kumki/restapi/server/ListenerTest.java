@@ -111,8 +111,18 @@ class ListenerTest {
             api.node.snapshot = Nodes.with(Nodes.leader(), java.util.Optional.empty());
             assertThat(api.call("POST", "/reload", null).status()).isEqualTo(403);
             assertThat(api.call("POST", "/failsafe", "{\"name\": \"n1\"}").status())
-                    .as("membership plays no part: the mode is off")
+                    .as("admitted without known members, but the mode is off")
                     .isEqualTo(502);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 502", "false, 403"})
+    void aMembersFailsafeCallPassesAnAllowlistThatIncludesMembers(boolean includes, int status) {
+        try (Api api =
+                Api.start(CONFIG.withAllowlist(new Allowlist(List.of("192.0.2.9"), includes)))) {
+            assertThat(api.call("POST", "/failsafe", "{\"name\": \"n1\"}").status())
+                    .isEqualTo(status);
         }
     }
 
