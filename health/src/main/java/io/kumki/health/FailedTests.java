@@ -16,7 +16,7 @@ final class FailedTests {
             case network_login -> Check.leader;
             case pooled_login -> Check.pooler;
             case citus_groups, citus_roles -> Check.citus;
-            case etcd, rewind, libraries, repository -> Check.standbys;
+            case etcd, rest_port, rewind, libraries, repository -> Check.standbys;
             case collations, databases -> Check.parameters;
             case backup_files, replay, archive, line -> Check.backups;
         };
@@ -30,6 +30,7 @@ final class FailedTests {
             case citus_groups -> "a query from " + member + " to every Citus group";
             case citus_roles -> "whether the Citus workers admit the applications' roles";
             case etcd -> "whether " + member + " reaches etcd's servers";
+            case rest_port -> "whether " + member + " reaches the REST port of " + test.subject();
             case rewind -> "whether " + member + " could rewind from " + test.subject();
             case libraries -> "whether " + member + " has the databases' libraries";
             case collations -> "whether " + member + " has the databases' collations";
@@ -96,6 +97,18 @@ final class FailedTests {
                                             member + " can't reach the etcd server " + subject,
                                             OPEN_ETCD)
                                     .openly(member + " can't reach an etcd server");
+            case rest_port -> {
+                String problem =
+                        member
+                                + " can't reach the REST port of "
+                                + subject
+                                + ", so a failover may have to wait for the lease";
+                yield Check.standbys
+                        .warning(
+                                problem + ": " + why,
+                                "Let all members reach each other's REST port, also the standbys.")
+                        .openly(problem);
+            }
             case rewind ->
                     warning(
                             test,

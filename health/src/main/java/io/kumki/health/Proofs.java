@@ -180,6 +180,13 @@ public record Proofs(
                             && member.streams(reports)
                             && (test.proves() || !anyProves(Kind.network_login));
             case citus_groups, citus_roles -> leads && writable;
+            case rest_port ->
+                    test.recent()
+                            && test.failure().isPresent()
+                            && reports.stream()
+                                    .anyMatch(other ->
+                                            other.name().equals(test.subject())
+                                                    && other.failure().isEmpty());
             case rewind ->
                     leads
                             ? reports.stream()

@@ -34,6 +34,11 @@ public record SelfTest(
          * A read from each of etcd's servers. The subject of a failure is one that doesn't answer.
          */
         etcd(Question.failover, Duration.ofMinutes(2)),
+        /**
+         * A connection from a synchronous standby to the REST port of the subject, which must
+         * confirm the leader's silence. Only a failure counts.
+         */
+        rest_port(Question.failover, Duration.ofMinutes(2)),
         /** What pg_rewind needs to copy from the subject, which is another member. */
         rewind(Question.failover, Duration.ofMinutes(30)),
         /** The databases' libraries are installed. The subject of a failure is one that isn't. */

@@ -13,6 +13,7 @@ import io.kumki.dcs.EtcdMember;
 import io.kumki.dcs.OperatorStore;
 import io.kumki.dcs.cluster.ClusterView;
 import io.kumki.dcs.cluster.Member;
+import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerState;
 import io.kumki.health.SelfTest;
 import io.kumki.health.SelfTest.Kind;
@@ -78,6 +79,8 @@ public record SelfTestPlans(
         }
         boolean leads = now.leadership().held(view.nowNanos());
         cluster.ifPresent(known -> plans.addAll(ofPeers(postgres, known, now.name(), leads)));
+        cluster.ifPresent(
+                known -> plans.addAll(WitnessPorts.plans(known, new MemberName(now.name()))));
         node.citus()
                 .filter(citus -> citus.group() == CitusNode.COORDINATOR && leads)
                 .ifPresent(citus -> plans.addAll(ofCoordinator(new CitusProbes(citus, postgres))));
