@@ -52,15 +52,16 @@ final class PeerDocument {
     private static PeerAnswer read(JsonObject document) {
         ServerState state = new ServerState(document.getString("state", ""));
         ServerRole role = new ServerRole(document.getString("role", ""));
+        Optional<String> silentLeader = Optional.ofNullable(document.getString("silent_leader"));
         JsonObject wal = document.getJsonObject("wal", document.getJsonObject("xlog"));
         if (wal == null) {
-            return new PeerAnswer.NoPosition(state, role);
+            return new PeerAnswer.NoPosition(state, role, silentLeader);
         }
         boolean primary = role.is(ServerRole.PRIMARY) || wal.getLong("location", 0L) != 0;
         Long received = wal.getLong("received_location");
         Long replayed = wal.getLong("replayed_location");
         if (!primary && received == null && replayed == null) {
-            return new PeerAnswer.NoPosition(state, role);
+            return new PeerAnswer.NoPosition(state, role, silentLeader);
         }
         long position =
                 primary
@@ -81,7 +82,7 @@ final class PeerDocument {
                 Optional.ofNullable(document.getString("foreign_timeline")),
                 Optional.ofNullable(document.getString("unable")),
                 wal.getBoolean("confirms_commits", false),
-                Optional.ofNullable(document.getString("silent_leader")),
+                silentLeader,
                 document.getLong("lapsed_revision", 0L),
                 Optional.ofNullable(document.getString("wal_writer")),
                 new Lsn(primary || replayed == null ? 0 : replayed));

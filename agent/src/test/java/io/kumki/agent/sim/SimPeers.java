@@ -150,11 +150,18 @@ final class SimPeers implements Peers {
                 : new FailsafeReply.Refused(answer.toString());
     }
 
+    private static PeerAnswer noPosition(NodeSnapshot snapshot) {
+        return new PeerAnswer.NoPosition(
+                snapshot.server().state(),
+                snapshot.server().role(),
+                snapshot.condition().silentLeader().map(NodeSnapshot.SilentLeader::name));
+    }
+
     /** What the status document of such a snapshot tells an election. */
     private static PeerAnswer answer(NodeSnapshot snapshot) {
         NodeSnapshot.ServerStatus server = snapshot.server();
         if (server.answer().isEmpty()) {
-            return new PeerAnswer.NoPosition(server.state(), server.role());
+            return noPosition(snapshot);
         }
         NodeSnapshot.Answer answer = server.answer().get();
         if (!(answer(snapshot, answer) instanceof PeerAnswer.Reached told)) {
@@ -196,7 +203,7 @@ final class SimPeers implements Peers {
                             Lsn.ZERO);
             case NodeSnapshot.Wal.Standby standby ->
                     standby.received().isEmpty() && standby.replayed().isEmpty()
-                            ? new PeerAnswer.NoPosition(server.state(), server.role())
+                            ? noPosition(snapshot)
                             : new PeerAnswer.Reached(
                                             false,
                                             server.state(),

@@ -46,7 +46,7 @@ public final class Candidates {
     public static Optional<String> refusalByHand(PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Unreachable(String why) -> Optional.of("not reachable: " + why);
-            case PeerAnswer.NoPosition(ServerState state, ServerRole _) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole _, _) ->
                     Optional.of("its server is \"" + state + "\"");
             case PeerAnswer.Reached reached -> barred(reached);
         };

@@ -137,7 +137,7 @@ public final class FinalVotes {
         return switch (s.cluster().sync().leader().map(answers::get).orElse(null)) {
             case PeerAnswer.Reached former -> !former.primary();
             // a leader that is stopping gives up the key only after its last WAL record
-            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role, _) ->
                     staysDown(s)
                             && !mayHaveMissedFreeing(s, role)
                             && (state.is(ServerState.STOPPED)

@@ -207,7 +207,7 @@ final class RaceRules {
     private static boolean hasSteppedDown(Situation s, Optional<MemberName> asked) {
         return switch (asked.map(name -> answers(s).get(name)).orElse(null)) {
             case PeerAnswer.Reached answer -> !answer.primary();
-            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role, _) ->
                     role.is(ServerRole.REPLICA)
                             || state.is(ServerState.STOPPING, ServerState.STOPPED);
             case PeerAnswer.Unreachable _ -> false;

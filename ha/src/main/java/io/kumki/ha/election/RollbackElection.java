@@ -109,7 +109,7 @@ final class RollbackElection {
     private static Optional<String> mayLead(PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Unreachable(String why) -> Optional.of("not reachable: " + why);
-            case PeerAnswer.NoPosition(ServerState state, ServerRole _) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole _, _) ->
                     Optional.of("its server is \"" + state + "\"");
             case PeerAnswer.Reached reached ->
                     reached.primary() ? Optional.of("it is a primary") : Optional.empty();

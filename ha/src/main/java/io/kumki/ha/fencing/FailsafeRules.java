@@ -256,7 +256,7 @@ public final class FailsafeRules {
     private static boolean isNoPrimary(@Nullable PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Reached reached -> !reached.primary();
-            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role, _) ->
                     role.is(ServerRole.UNINITIALIZED)
                             && state.is(ServerState.STOPPED, ServerState.CREATING_REPLICA);
             case PeerAnswer.Unreachable _ -> false;

@@ -113,7 +113,7 @@ public final class LeaseGapRules {
     private static Optional<String> mayLead(PeerAnswer answer) {
         return switch (answer) {
             case PeerAnswer.Unreachable(String why) -> Optional.of("not reachable: " + why);
-            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role, _) ->
                     role.is(ServerRole.REPLICA, ServerRole.UNINITIALIZED)
                             ? Optional.empty()
                             : Optional.of("its server isn't a standby, and is \"" + state + "\"");

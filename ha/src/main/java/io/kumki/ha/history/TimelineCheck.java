@@ -297,7 +297,7 @@ public final class TimelineCheck {
     /** Why the last leader reports no timeline, if its agent lives and has a standby. */
     private static Optional<String> silentStandby(Situation s, PeerAnswer answer) {
         return switch (answer) {
-            case PeerAnswer.NoPosition(ServerState state, ServerRole role) ->
+            case PeerAnswer.NoPosition(ServerState state, ServerRole role, _) ->
                     Optional.of("its server is \"" + state + "\"")
                             .filter(_ -> role.is(ServerRole.REPLICA));
             case PeerAnswer.Unreachable _ ->

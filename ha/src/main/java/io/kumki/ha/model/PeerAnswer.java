@@ -58,8 +58,18 @@ public sealed interface PeerAnswer {
         }
     }
 
-    /** The member answered, but its server gave no position, so it can't take over. */
-    record NoPosition(ServerState state, ServerRole role) implements PeerAnswer {}
+    /**
+     * The member answered, but its server gave no position, so it can't take over.
+     *
+     * @param silentLeader the leader's name, if this member finds its machine silent
+     */
+    record NoPosition(ServerState state, ServerRole role, Optional<String> silentLeader)
+            implements PeerAnswer {
+
+        public NoPosition(ServerState state, ServerRole role) {
+            this(state, role, Optional.empty());
+        }
+    }
 
     record Unreachable(String why) implements PeerAnswer {}
 }

@@ -258,6 +258,10 @@ public final class FastFailoverRules {
                         && other.lapsedRevision() >= FastFailover.revision(s.cluster())) {
                     voters++;
                 }
+            } else if (answer.getValue() instanceof PeerAnswer.NoPosition other
+                    && other.silentLeader().equals(Optional.of(leader.value()))) {
+                // a base backup can take hours, and its agent watches the leader all the same
+                alone = false;
             }
         }
         if (alone && !FastFailover.mayActAlone(s.cluster(), s.settings(), s.me())

@@ -49,6 +49,12 @@ public final class FastFailoverRows {
                 row("one broken link", agreed().heard("n3", peer(1000)), WAITS),
                 row("one of two witnesses objects", agreed().heard("n4", peer(1000)), WAITS),
                 row("no witness", agreed().heard("n3", new PeerAnswer.Unreachable("")), WAITS),
+                row("a witness without a server agrees", copying(Optional.of("n1")), FREES),
+                row("it still reaches the leader", copying(Optional.empty()), WAITS),
+                row(
+                        "it gives no vote",
+                        copying(Optional.of("n1")).sync(1, "n1", "n2", "n3"),
+                        WAITS),
                 row("WAL arrives", agreed().answers(Situations.standbyAnswer(1001, true)), WAITS),
                 row("too few voters", agreed().sync(1, "n1", "n2", "n4"), WAITS),
                 row("the option is off", agreed().set("fast_failover", false), STREAMS),
@@ -107,6 +113,15 @@ public final class FastFailoverRows {
                                                 Optional.of(
                                                         new Silence(new Lsn(1000), NOW, NOW, 1)))),
                         WAITS));
+    }
+
+    private static Situations copying(Optional<String> silentLeader) {
+        return agreed().heard(
+                        "n3",
+                        new PeerAnswer.NoPosition(
+                                ServerState.CREATING_REPLICA,
+                                ServerRole.UNINITIALIZED,
+                                silentLeader));
     }
 
     private static Situations grantedAgo(long millis) {
