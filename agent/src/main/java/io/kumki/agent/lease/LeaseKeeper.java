@@ -224,7 +224,7 @@ public final class LeaseKeeper {
         if (until - leaderUntilNanos.getAsLong() > 0) {
             leaderUntilNanos = OptionalLong.of(until);
         }
-        keptUntilNanos = leaderUntilNanos;
+        keptUntilNanos = OptionalLong.of(until);
         return true;
     }
 

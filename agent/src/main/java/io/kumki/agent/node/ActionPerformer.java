@@ -131,6 +131,9 @@ final class ActionPerformer {
                             && outcome instanceof Outcome.Refused) {
                         knowledge.syncNamesRefused();
                     }
+                    if (action instanceof Action.WriteSync && outcome instanceof Outcome.Refused) {
+                        knowledge.syncWriteRefused(s);
+                    }
                     return keepUp(s, actions.subList(1, actions.size()));
                 });
     }

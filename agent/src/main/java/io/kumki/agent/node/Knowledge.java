@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.AfterOperation;
+import io.kumki.ha.fencing.ShortLeaseRules;
 import io.kumki.ha.history.Following;
 import io.kumki.ha.model.Crashes;
 import io.kumki.ha.model.LocalServer;
@@ -248,6 +249,10 @@ final class Knowledge {
 
     void syncWriteUnanswered(long revision) {
         memory = memory.inSync(it -> it.withSyncUnanswered(revision));
+    }
+
+    void syncWriteRefused(Situation s) {
+        memory = ShortLeaseRules.afterRefusedWrite(s.withMemory(memory));
     }
 
     void syncNamesRefused() {

@@ -43,7 +43,6 @@ public final class FailsafeRules {
         if (!applies(s) || !left.isPositive()) {
             return Optional.empty();
         }
-        SortedMap<MemberName, String> others = others(s);
         Duration loopWait = s.settings().timing().loopWait();
         boolean due = s.leaseLeft().plus(loopWait).compareTo(s.settings().timing().ttl()) <= 0;
         if (!due) {
@@ -56,22 +55,39 @@ public final class FailsafeRules {
                             .after(Durations.shorter(left.dividedBy(2), loopWait)));
         }
         return Optional.of(
-                Decision.of(
-                                "failsafe.asks-members",
-                                s.silence()
-                                        + ", "
-                                        + s.leaseLeft().toMillis()
-                                        + " ms of lease left: "
-                                        + (others.isEmpty()
-                                                ? "no other member may be promoted"
-                                                : "each of "
-                                                        + names(others)
-                                                        + " must confirm that this member stays"
-                                                        + " leader"),
-                                s.memory(),
-                                new Action.AskFailsafe(
-                                        others, SlotPlan.status(s).slots(), limit(s, left)))
-                        .after(RETRY));
+                asks(s, s.silence() + ", " + s.leaseLeft().toMillis() + " ms of lease left"));
+    }
+
+    /**
+     * The promises also end the hold of a leader that etcd doesn't let write. Empty if the mode
+     * can't.
+     */
+    public static Optional<Decision> endsHold(Situation s) {
+        return ShortLeaseRules.cannotEscape(s)
+                        && names(s, s.me())
+                        && s.leaseLeft().compareTo(s.stopMargin()) > 0
+                ? Optional.of(
+                        asks(s, "the lease guard holds the server, and etcd refuses writes")
+                                .asWarning())
+                : Optional.empty();
+    }
+
+    private static Decision asks(Situation s, String why) {
+        SortedMap<MemberName, String> others = others(s);
+        Duration left = s.leaseLeft().minus(s.stopMargin());
+        return Decision.of(
+                        "failsafe.asks-members",
+                        why
+                                + ": "
+                                + (others.isEmpty()
+                                        ? "no other member may be promoted"
+                                        : "each of "
+                                                + names(others)
+                                                + " must confirm that this member stays"
+                                                + " leader"),
+                        s.memory(),
+                        new Action.AskFailsafe(others, SlotPlan.status(s).slots(), limit(s, left)))
+                .after(RETRY);
     }
 
     private static boolean applies(Situation s) {
@@ -225,7 +241,10 @@ public final class FailsafeRules {
         if (!s.settings().failsafeMode()) {
             return 0;
         }
+        // a restarted agent takes a newer revision as the end of its promise
+        boolean reliesOnPromises = ShortLeaseRules.promisedUntil(s).isPresent();
         return s.cluster().members().values().stream()
+                .filter(member -> !reliesOnPromises || member.name().equals(s.me()))
                 .mapToLong(member -> member.status().seenRevision())
                 .filter(seen -> s.iHoldKey() && seen < s.cluster().revision())
                 .reduce(own, Math::max);

@@ -7,7 +7,9 @@ import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.model.Action;
+import io.kumki.ha.model.LeaderMemory.RefusedWrite;
 import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.ShortLease.Beats;
@@ -74,9 +76,50 @@ public final class ShortLeaseRules {
                                         work instanceof Operation.StepDown
                                                 || work instanceof Operation.StopInTime)
                                 .isPresent();
-        return stops && LogicalSlots.names(s).isEmpty()
-                ? s.lease().leaderUntilNanos()
-                : s.lease().keptUntilNanos();
+        if (stops && LogicalSlots.names(s).isEmpty()) {
+            return s.lease().leaderUntilNanos();
+        }
+        return s.lease().keptUntilNanos().isPresent()
+                ? s.lease().keptUntilNanos()
+                : promisedUntil(s);
+    }
+
+    /**
+     * Whether etcd answers, but has refused the escape. Only the members' promises can then end the
+     * hold.
+     */
+    public static boolean cannotEscape(Situation s) {
+        return holdsKeyOnOwnLease(s) && refusedWrite(s).isPresent();
+    }
+
+    /**
+     * These promises outlast a renewal of the lease, but not the revision, which may have other
+     * standbys.
+     */
+    static OptionalLong promisedUntil(Situation s) {
+        return refusedWrite(s)
+                .map(RefusedWrite::promisedUntilNanos)
+                .filter(until -> !s.reached(until))
+                .orElse(OptionalLong.empty());
+    }
+
+    /** The memory after etcd has refused a write to the sync key. */
+    public static Memory afterRefusedWrite(Situation s) {
+        OptionalLong kept = s.lease().keptUntilNanos();
+        RefusedWrite refused =
+                new RefusedWrite(
+                        FastFailover.revision(s.cluster()),
+                        kept.isPresent() ? kept : promisedUntil(s));
+        return s.memory().inLeader(it -> it.withRefusedWrite(Optional.of(refused)));
+    }
+
+    private static Optional<RefusedWrite> refusedWrite(Situation s) {
+        return s.memory()
+                .leader()
+                .refusedWrite()
+                .filter(refused -> refused.revision() == guard(s).bound())
+                .filter(refused ->
+                        s.etcdSilent() || refused.revision() == FastFailover.revision(s.cluster()));
     }
 
     /**

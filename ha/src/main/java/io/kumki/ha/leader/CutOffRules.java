@@ -5,6 +5,7 @@ import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.election.PrimaryElection;
+import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.fencing.FencingRules;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
@@ -40,8 +41,12 @@ public final class CutOffRules {
             return Optional.of(kills(s, "the agent must end"));
         }
         if (s.iHoldKey() || s.endingAsked()) {
-            return Optional.of(
-                    Decision.of("leader.server-held", HELD, s.memory()).after(AGAIN).asWarning());
+            return FailsafeRules.endsHold(s)
+                    .or(() ->
+                            Optional.of(
+                                    Decision.of("leader.server-held", HELD, s.memory())
+                                            .after(AGAIN)
+                                            .asWarning()));
         }
         if (s.etcdSilent()) {
             return Optional.empty();

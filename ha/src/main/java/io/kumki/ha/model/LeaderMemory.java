@@ -27,6 +27,7 @@ import java.util.OptionalLong;
  * @param wasVacant whether the leader key has been free since the server last answered
  * @param preparation the last switchover that had to wait
  * @param replay how fast this primary's standbys replay
+ * @param refusedWrite the last write to the key {@code sync} that etcd has refused
  */
 @RecordBuilder
 public record LeaderMemory(
@@ -43,7 +44,8 @@ public record LeaderMemory(
         boolean archiveChecked,
         boolean wasVacant,
         Optional<Preparation> preparation,
-        ReplayPace replay)
+        ReplayPace replay,
+        Optional<RefusedWrite> refusedWrite)
         implements LeaderMemoryBuilder.With {
 
     static final LeaderMemory FRESH =
@@ -61,7 +63,17 @@ public record LeaderMemory(
                     false,
                     false,
                     Optional.empty(),
-                    ReplayPace.UNKNOWN);
+                    ReplayPace.UNKNOWN,
+                    Optional.empty());
+
+    /**
+     * If a later read shows the same revision, no other writer was the cause. A full etcd does
+     * that.
+     *
+     * @param revision that of the short lease
+     * @param promisedUntilNanos up to when the members have promised since not to take over
+     */
+    public record RefusedWrite(long revision, OptionalLong promisedUntilNanos) {}
 
     /**
      * The wait before a switchover.

@@ -8,12 +8,14 @@ import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
 import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.Rules;
 import io.kumki.ha.Situations;
 import io.kumki.ha.Upkeep;
 import io.kumki.ha.model.Action;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import io.kumki.ha.model.LocalServer.Postmaster;
+import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.ShortLease.Beats;
@@ -21,6 +23,7 @@ import io.kumki.ha.model.ShortLease.State;
 import io.kumki.ha.model.Situation;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -134,6 +137,38 @@ class ShortLeaseRulesTest {
         assertThat(ShortLeaseRules.waivedUntil(primary().doing(stop).get())).isEmpty();
         assertThat(ShortLeaseRules.waivedUntil(primary().mute(Postmaster.STOPPING).get()))
                 .isEmpty();
+    }
+
+    @Test
+    void promisesAfterARefusedEscapeOutlastARenewalButNotTheRevision() {
+        Situation asked = bound().get();
+        Situation.Lease renewed = asked.lease();
+        Situation.Lease kept =
+                new Situation.Lease(
+                        renewed.leaseId(),
+                        renewed.sentNanos(),
+                        renewed.leaderUntilNanos(),
+                        renewed.provenNanos(),
+                        renewed.resetAtNanos(),
+                        OptionalLong.of(NOW + 7));
+        Memory first = ShortLeaseRules.afterRefusedWrite(asked.withLease(kept));
+        Memory memory = ShortLeaseRules.afterRefusedWrite(asked.withMemory(first));
+
+        assertThat(ShortLeaseRules.waivedUntil(asked.withMemory(memory))).hasValue(NOW + 7);
+        assertThat(ShortLeaseRules.waivedUntil(bound().silent().get().withMemory(memory)))
+                .hasValue(NOW + 7);
+        SyncState sync = asked.cluster().sync();
+        Situation escaped =
+                asked.withMemory(memory)
+                        .withCluster(
+                                asked.cluster()
+                                        .withSync(
+                                                new SyncState(
+                                                        sync.leader(),
+                                                        0,
+                                                        sync.standbys(),
+                                                        REVISION + 1)));
+        assertThat(ShortLeaseRules.waivedUntil(escaped)).isEmpty();
     }
 
     @Test

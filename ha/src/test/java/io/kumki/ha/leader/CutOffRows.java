@@ -5,11 +5,14 @@ import static io.kumki.ha.Situations.NOW;
 import static io.kumki.ha.Situations.leader;
 import static io.kumki.ha.Situations.peer;
 
+import io.kumki.dcs.cluster.FastFailover;
 import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.Situations;
+import io.kumki.ha.fencing.ShortLeaseRules;
 import io.kumki.ha.model.LocalServer.ClusterState;
+import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.OperatorCommand;
 import io.kumki.ha.model.ShortLease;
 import io.kumki.ha.model.Stall;
@@ -42,6 +45,12 @@ public final class CutOffRows {
                 row("held, with the leader key", held(0), HELD),
                 row("a long hold is no stall", held(20).crashedFor(Duration.ofSeconds(20)), HELD),
                 row("nor is it afterwards", resumed, "leader.cannot-commit"),
+                row("etcd has refused the escape", refused(), "failsafe.asks-members"),
+                row("the same without failsafe mode", refused().set("failsafe_mode", false), HELD),
+                row(
+                        "the refusal was for an earlier revision",
+                        refused().guard(it -> it.withBound(1)),
+                        HELD),
                 row("held, without etcd", held(5).silent(), "leader.waits-for-etcd"),
                 row("held beside a successor", held(1).held("n2"), "fence.another-leads"),
                 row("the same in maintenance mode", held(1).held("n2").paused(), KILLS),
@@ -77,6 +86,13 @@ public final class CutOffRows {
                         "without strict mode it commits alone",
                         complaints().set("synchronous_mode_strict", false),
                         LEADS));
+    }
+
+    private static Situations refused() {
+        Situations given = held(1).set("failsafe_mode", true).failsafe("n1", "n2", "n3");
+        long revision = FastFailover.revision(given.get().cluster());
+        Memory memory = ShortLeaseRules.afterRefusedWrite(given.get());
+        return given.guard(it -> it.withBound(revision)).memory(_ -> memory);
     }
 
     private static Situations complaints() {
