@@ -39,7 +39,7 @@ class ProofsTest {
                     2 | 'test': 'rewind', 'subject': 'postgresql0', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
                     0 | 'test': 'rewind', 'subject': 'postgresql2', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
                     0 | 'test': 'rewind', 'subject': 'gone', 'age_seconds': 0, 'error': 'secret' | healthy yes yes yes
-                    1 | 'test': 'rest_port', 'subject': 'postgresql2', 'age_seconds': 0, 'error': 'secret' | warning yes yes yes
+                    1 | 'test': 'rest_port', 'subject': 'postgresql2', 'age_seconds': 0, 'error': 'secret' | warning yes at_risk yes
                     1 | 'test': 'rest_port', 'subject': 'postgresql2', 'running_seconds': 1 | healthy yes yes yes
                     1 | 'test': 'rest_port', 'subject': 'gone', 'age_seconds': 0, 'error': 'secret' | healthy yes yes yes
                     2 | 'test': 'network_login', 'subject': 'postgresql0', 'age_seconds': 0, 'error': 'secret' | warning at_risk yes yes
