@@ -72,7 +72,27 @@ final class WalFetch {
                                 source.name()
                                         + " can't lead, but has "
                                         + source.endLsn().bytesBeyond(s.position())
-                                        + " more bytes of WAL"));
+                                        + " more bytes of WAL"))
+                .or(() -> awaitsReplay(s));
+    }
+
+    /**
+     * In strict mode, a standby that is left ahead could confirm no commit until its rewind, which
+     * needs a checkpoint.
+     */
+    private static Optional<Decision> awaitsReplay(Situation s) {
+        if (!s.settings().synchronousModeStrict()
+                || Election.vacantFor(s).compareTo(PATIENCE) >= 0) {
+            return Optional.empty();
+        }
+        return source(s, other -> other.position().compareTo(s.position()) > 0)
+                .map(source ->
+                        Election.no(
+                                        s,
+                                        "election.waits-for-wal",
+                                        source.name()
+                                                + " has more WAL, and can send it once it has replayed it")
+                                .after(AGAIN));
     }
 
     static Optional<Decision> continues(Situation s) {

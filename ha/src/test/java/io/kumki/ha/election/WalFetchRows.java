@@ -44,6 +44,12 @@ public final class WalFetchRows {
         return peer(position).withWalWriter(Optional.of("n1"));
     }
 
+    private static Situations unreplayedInStrictMode() {
+        return candidate()
+                .set("synchronous_mode_strict", true)
+                .heard("n3", other(1001).withReplayedLsn(new Lsn(999)));
+    }
+
     private static Situations fetching(
             Situations s, long goal, Duration still, boolean needsRestart) {
         var fetch =
@@ -67,6 +73,11 @@ public final class WalFetchRows {
                         "it hasn't replayed its WAL, which may be damaged",
                         candidate().heard("n3", other(1001).withReplayedLsn(new Lsn(999))),
                         WINS),
+                row(
+                        "strict mode waits for that replay",
+                        unreplayedInStrictMode(),
+                        "election.waits-for-wal"),
+                row("but not for long", unreplayedInStrictMode().vacantFor(ofSeconds(2)), WINS),
                 row(
                         "this agent has restarted since the leader was lost",
                         candidate()
