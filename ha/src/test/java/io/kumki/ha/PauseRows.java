@@ -150,6 +150,14 @@ final class PauseRows {
                         primary().history(clusterOnTimeline(3)).request("", "n1", ""),
                         "election.requested"),
                 row(
+                        "a failover by hand names it, but a leader may run in failsafe mode",
+                        primary()
+                                .set("failsafe_mode", true)
+                                .failsafe("n2")
+                                .request("", "n1", "")
+                                .heard("n2", AWAY),
+                        "election.not-in-failsafe"),
+                row(
                         "asked for by a switchover in pause, the leader has handed over",
                         standby().vacant().paused().request("n1", "n2", "").heardNobody(),
                         "election.requested"),

@@ -463,7 +463,10 @@ class SimulationTest {
                         Mode.REMOTE,
                         210_003_126L),
                 argumentSet("a view from before a freeze took the key", Mode.FAILSAFE, 2038L),
-                argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L));
+                argumentSet("no alarm rang in the last turn of a lease", Mode.FAILSAFE, 5547L),
+                argumentSet(
+                        "a failover in maintenance mode ignored failsafe mode", Mode.PAUSED, 624L),
+                argumentSet("strict mode left a standby ahead", Mode.BUSY, 792L));
     }
 
     @ParameterizedTest

@@ -2,10 +2,10 @@ package io.kumki.ha.election;
 
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
+import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.history.StaleData;
 import io.kumki.ha.keys.EtcdRollback;
 import io.kumki.ha.keys.Requests;
-import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.PeerAnswer;
@@ -31,10 +31,7 @@ final class PausedPrimary {
 
     static Decision decide(Situation s, Answer.Primary primary, List<Member> others) {
         if (Requests.askedForByHand(s)) {
-            return Election.take(
-                    s,
-                    "election.requested",
-                    "a " + s.cluster().failover().actionName() + " names this member");
+            return onRequest(s, others);
         }
         int clusterTimeline = s.cluster().history().clusterTimeline();
         Optional<String> stale = StaleData.why(s, primary.timeline());
@@ -53,11 +50,7 @@ final class PausedPrimary {
             return waits(s, "pause.primary-not-synchronous", SyncTakeover.whyItMayLack(s));
         }
         if (s.peers().isEmpty() && !others.isEmpty()) {
-            return Decision.of(
-                    "pause.primary-asks",
-                    "the leader key is free, and this server is a primary",
-                    s.memory(),
-                    new Action.AskMembers(others));
+            return asks(s, others);
         }
         return newer(s, primary, clusterTimeline)
                 .map(why -> waits(s, "pause.primary-meets-newer", why))
@@ -67,6 +60,27 @@ final class PausedPrimary {
                                 "pause.primary-takes-free-key",
                                 "maintenance mode; this server is a primary, and no member that"
                                         + " answers has newer data"));
+    }
+
+    /** No request overrides failsafe mode, because the last leader may be running without etcd. */
+    private static Decision onRequest(Situation s, List<Member> others) {
+        if (s.settings().failsafeMode() && s.peers().isEmpty() && !others.isEmpty()) {
+            return asks(s, others);
+        }
+        return FailsafeRules.barsLeadership(s)
+                .orElseGet(() ->
+                        Election.take(
+                                s,
+                                "election.requested",
+                                "a " + s.cluster().failover().actionName() + " names this member"));
+    }
+
+    private static Decision asks(Situation s, List<Member> others) {
+        return Election.ask(
+                s,
+                "pause.primary-asks",
+                "the leader key is free, and this server is a primary",
+                others);
     }
 
     /** A member whose data may be newer than this server's. */
