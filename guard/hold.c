@@ -10,7 +10,7 @@
 #include <signal.h>
 #include <stdlib.h>
 
-#define REFRESH (2 * SECOND)
+#define REFRESH (5 * SECOND)
 #define OUTDATED (10 * SECOND)
 /* Processes that one turn examines or resumes. More would delay the beats on a busy machine. */
 #define PORTION 32

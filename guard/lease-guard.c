@@ -39,6 +39,8 @@
 
 /* The longest time until the guard reads the deadline and writes its heartbeat again. Beats come sooner, and save this wake-up. */
 #define LOOK (250 * MILLI)
+/* The same without a deadline. A standby's guard reports missing beats after this time. */
+#define IDLE_LOOK (850 * MILLI)
 /* An immediate shutdown needs milliseconds; a postmaster that doesn't react is killed with its children. */
 #define QUIT_LIMIT (250 * MILLI)
 #define KILL_LIMIT (5 * SECOND)
@@ -274,7 +276,7 @@ static void await(int timer, long long until) {
     struct pollfd files[SHORT_LEASE_FILES + 1] = {{.fd = timer, .events = POLLIN}};
     struct itimerspec due = {.it_value = {until / SECOND, until % SECOND}};
     timerfd_settime(timer, TFD_TIMER_ABSTIME, &due, NULL);
-    poll(files, (nfds_t) (1 + short_lease_files(files + 1)), LOOK / MILLI);
+    poll(files, (nfds_t) (1 + short_lease_files(files + 1)), IDLE_LOOK / MILLI);
 }
 
 static long long earlier(long long one, long long other) {
@@ -309,7 +311,7 @@ static void watch(int directory, int lock, int timer, const char *data) {
                 return;
             }
         }
-        long long next = earlier(seen + LOOK, due_again);
+        long long next = earlier(seen + (order.state == IDLE ? IDLE_LOOK : LOOK), due_again);
         await(timer, order.state == ARMED ? earlier(order.deadline, next) : next);
     }
 }

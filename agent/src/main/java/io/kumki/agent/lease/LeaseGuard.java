@@ -27,7 +27,7 @@ public final class LeaseGuard implements Guard {
 
     private static final Logger LOG = LoggerFactory.getLogger(LeaseGuard.class);
 
-    /** The guard writes its sign of life at least four times a second. */
+    /** The guard writes its sign of life at least once a second. */
     private static final Duration OLDEST_SIGN = Duration.ofSeconds(2);
 
     private static final Duration BETWEEN_STARTS = Duration.ofSeconds(1);

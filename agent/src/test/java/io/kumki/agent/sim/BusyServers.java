@@ -77,6 +77,10 @@ final class BusyServers {
         return () -> {
             over[0] = true;
             standby.server().workload().slowReplay(false);
+            // a machine that is back before the failover answers again, so the lease decides
+            if (leader.machine().down() && cluster.leader().equals(Optional.of(leader))) {
+                cluster.invariants().flow().excuseNextPause();
+            }
             leader.boot();
         };
     }
