@@ -31,7 +31,7 @@ public final class LeaseAlarm {
             return;
         }
         Duration left = s.leaseLeft().minus(s.stopMargin());
-        timer = clock.schedule(left.isNegative() ? Duration.ZERO : left, rings);
+        timer = clock.alarm(left.isNegative() ? Duration.ZERO : left, rings);
     }
 
     /**
@@ -47,7 +47,7 @@ public final class LeaseAlarm {
         Duration untilStop = untilEnd.minus(s.stopMargin());
         Duration half = untilEnd.dividedBy(2);
         Duration next = half.compareTo(LAST_CALL) > 0 ? half : untilEnd;
-        timer = clock.schedule(untilStop.isPositive() ? untilStop : next, rings);
+        timer = clock.alarm(untilStop.isPositive() ? untilStop : next, rings);
     }
 
     public void cancel() {

@@ -44,7 +44,7 @@ final class MachineProbe {
      * Shorter than the time after which the REST API closes an idle connection. It ends just after
      * one of the kernel's checks, so that little of its wait is lost.
      */
-    private static final int IDLE_MILLIS = 8_300;
+    private static final int IDLE_MILLIS = 58_300;
 
     /** The least time between two connections to a machine that answers. */
     private static final Duration PAUSE = Duration.ofMillis(500);

@@ -18,6 +18,13 @@ public interface LoopClock {
     /** Runs {@code task} once on the loop's context, not before {@code delay}. */
     Timer schedule(Duration delay, Runnable task);
 
+    /**
+     * Like {@link #schedule}, but also on time if the machine was suspended meanwhile. That wakes an idle agent every second.
+     */
+    default Timer alarm(Duration delay, Runnable task) {
+        return schedule(delay, task);
+    }
+
     /** Runs {@code task} on the loop's context soon; from any thread. */
     void execute(Runnable task);
 

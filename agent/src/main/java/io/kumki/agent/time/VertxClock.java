@@ -1,5 +1,6 @@
 package io.kumki.agent.time;
 
+import io.kumki.dcs.cluster.Durations;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.time.Duration;
@@ -14,15 +15,12 @@ import java.util.function.LongSupplier;
  */
 public final class VertxClock implements LoopClock {
 
-    /** Timers don't run while the machine is suspended, so no timer is longer than this. */
+    /** Timers don't run while the machine is suspended, so an alarm uses none that is longer. */
     private static final Duration LOOK_AGAIN = Duration.ofSeconds(1);
 
     private final Vertx vertx;
     private final Context context;
     private final LongSupplier bootNanos;
-
-    /** The waits that are too long for a timer. One periodic timer checks them all. */
-    private final Queue<Wait> distant = new ConcurrentLinkedQueue<>();
 
     public VertxClock(Vertx vertx, Context context) {
         this(vertx, context, BootTime::nanos);
@@ -32,16 +30,6 @@ public final class VertxClock implements LoopClock {
         this.vertx = vertx;
         this.context = context;
         this.bootNanos = bootNanos;
-        vertx.setPeriodic(LOOK_AGAIN.toMillis(), _ -> armNearWaits());
-    }
-
-    private void armNearWaits() {
-        long now = nanos();
-        for (Wait wait : distant.toArray(Wait[]::new)) {
-            if (wait.until - now <= LOOK_AGAIN.toNanos() && distant.remove(wait)) {
-                wait.next();
-            }
-        }
     }
 
     @Override
@@ -56,28 +44,35 @@ public final class VertxClock implements LoopClock {
 
     @Override
     public Timer schedule(Duration delay, Runnable task) {
-        Wait wait = new Wait(nanos() + delay.toNanos(), task);
+        return start(delay, delay, task);
+    }
+
+    @Override
+    public Timer alarm(Duration delay, Runnable task) {
+        return start(delay, LOOK_AGAIN, task);
+    }
+
+    private Timer start(Duration delay, Duration step, Runnable task) {
+        Wait wait = new Wait(nanos() + delay.toNanos(), step, task);
         wait.next();
         return wait;
     }
 
     private final class Wait implements Timer {
         private final long until;
+        private final Duration step;
         private final Runnable task;
         private volatile long id = -1; // no timer yet
         private volatile boolean cancelled;
 
-        Wait(long until, Runnable task) {
+        Wait(long until, Duration step, Runnable task) {
             this.until = until;
+            this.step = step;
             this.task = task;
         }
 
         void next() {
-            Duration left = Duration.ofNanos(until - nanos());
-            if (left.compareTo(LOOK_AGAIN) > 0) {
-                distant.add(this);
-                return;
-            }
+            Duration left = Durations.shorter(Duration.ofNanos(until - nanos()), step);
             // Vert.x has no timer below a millisecond, and rounding down would fire too early
             long millis = Math.max(1, left.plusNanos(999_999).toMillis());
             id = vertx.setTimer(millis, _ -> context.runOnContext(_ -> look()));
@@ -97,7 +92,6 @@ public final class VertxClock implements LoopClock {
         @Override
         public void cancel() {
             cancelled = true;
-            distant.remove(this);
             vertx.cancelTimer(id);
         }
     }

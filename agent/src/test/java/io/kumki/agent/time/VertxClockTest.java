@@ -26,10 +26,10 @@ class VertxClockTest {
     }
 
     @Test
-    void onlyTheWaitsThatEndedDuringASuspendRunAfterIt() throws InterruptedException {
-        clock.schedule(Duration.ofHours(1), () -> ran.add("cancelled")).cancel();
-        clock.schedule(Duration.ofHours(3), () -> ran.add("later"));
-        clock.schedule(Duration.ofHours(1), () -> ran.add("due"));
+    void onlyTheAlarmsThatEndedDuringASuspendRunAfterIt() throws InterruptedException {
+        clock.alarm(Duration.ofHours(1), () -> ran.add("cancelled")).cancel();
+        clock.alarm(Duration.ofHours(3), () -> ran.add("later"));
+        clock.alarm(Duration.ofHours(1), () -> ran.add("due"));
 
         bootNanos.set(Duration.ofHours(2).toNanos());
         assertThat(ran.take()).isEqualTo("due");
@@ -40,8 +40,8 @@ class VertxClockTest {
 
     @Test
     void aWaitDoesNotEndEarly() throws InterruptedException {
-        clock.schedule(Duration.ofHours(1).plusNanos(1), () -> ran.add("almost due"));
-        clock.schedule(Duration.ofHours(1), () -> ran.add("due"));
+        clock.alarm(Duration.ofHours(1).plusNanos(1), () -> ran.add("almost due"));
+        clock.alarm(Duration.ofHours(1), () -> ran.add("due"));
 
         bootNanos.set(Duration.ofHours(1).toNanos());
 

@@ -1,5 +1,7 @@
 package io.kumki.restapi.server;
 
+import java.util.function.Predicate;
+import java.util.Comparator;
 import io.kumki.restapi.http.ListeningSocket;
 import io.kumki.restapi.metrics.RestMeter;
 import io.netty.channel.Channel;
@@ -25,6 +27,11 @@ public final class Connections {
     /** The idle timeout. Some health checkers leak connections. */
     public static final Duration SILENCE = Duration.ofSeconds(10);
 
+    /**
+     * The same before a connection's first request. The other agents keep such a connection to watch this machine, and each new one costs both sides CPU time.
+     */
+    static final Duration FIRST_SILENCE = Duration.ofMinutes(1);
+
     /** With this many open, the one silent for the longest time makes room for a new one. */
     static final int LIMIT = 1000;
 
@@ -38,10 +45,16 @@ public final class Connections {
     private static final long NEGLIGIBLE_NANOS = 100_000_000;
 
     private enum Phase {
+        /** Silent, and no request has arrived yet. */
+        UNUSED,
         SILENT,
         /** A handler is working for a client that may be anonymous. */
         READING,
-        WORKING
+        WORKING;
+
+        boolean isSilent() {
+            return this == UNUSED || this == SILENT;
+        }
     }
 
     /**
@@ -54,7 +67,13 @@ public final class Connections {
      * @param pass the event loop pass of the last request; {@code inPass} counts the connection's
      *     requests in it
      */
-    private record State(Phase phase, long sinceNanos, long pass, int inPass) {}
+    private record State(Phase phase, long sinceNanos, long pass, int inPass) {
+
+        /** The time until the idle timeout. */
+        Duration left(long nowNanos) {
+            return (phase == Phase.UNUSED ? FIRST_SILENCE : SILENCE).minusNanos(nowNanos - sinceNanos);
+        }
+    }
 
     private final RestMeter meter;
 
@@ -88,7 +107,7 @@ public final class Connections {
         Channel channel = ListeningSocket.channel(connection);
         handshaking.remove(channel);
         if (open.size() >= LIMIT) {
-            Optional<Channel> leaving = longest(Phase.SILENT).or(() -> longest(Phase.READING));
+            Optional<Channel> leaving = longest(Phase::isSilent).or(() -> longest(Phase.READING::equals));
             if (leaving.isEmpty()) {
                 meter.cut(RestMeter.Cut.REFUSED);
                 connection.close();
@@ -98,7 +117,7 @@ public final class Connections {
             meter.cut(RestMeter.Cut.CROWDED);
             ListeningSocket.cut(leaving.get());
         }
-        open.put(channel, new State(Phase.SILENT, nowNanos, 0, 0));
+        open.put(channel, new State(Phase.UNUSED, nowNanos, 0, 0));
         connection.closeHandler(_ -> closed(channel));
         meter.connections(open.size());
     }
@@ -178,8 +197,7 @@ public final class Connections {
         handshaking.removeIf(channel -> !channel.isOpen());
         List<Channel> leaving = new ArrayList<>();
         open.forEach((connection, state) -> {
-            if (state.phase() == Phase.SILENT
-                    && nowNanos - state.sinceNanos() > SILENCE.toNanos()) {
+            if (state.phase().isSilent() && state.left(nowNanos).isNegative()) {
                 leaving.add(connection);
             }
         });
@@ -188,15 +206,16 @@ public final class Connections {
             open.remove(connection);
             ListeningSocket.cut(connection);
         });
-        return longest(Phase.SILENT)
-                .map(open::get)
-                .map(state -> SILENCE.minusNanos(nowNanos - state.sinceNanos()))
+        return open.values().stream()
+                .filter(state -> state.phase().isSilent())
+                .map(state -> state.left(nowNanos))
+                .min(Comparator.naturalOrder())
                 .orElse(SILENCE);
     }
 
-    private Optional<Channel> longest(Phase phase) {
+    private Optional<Channel> longest(Predicate<Phase> phases) {
         return open.entrySet().stream()
-                .filter(entry -> entry.getValue().phase() == phase)
+                .filter(entry -> phases.test(entry.getValue().phase()))
                 .map(Map.Entry::getKey)
                 .findFirst();
     }

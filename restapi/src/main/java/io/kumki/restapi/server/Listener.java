@@ -40,8 +40,8 @@ final class Listener {
 
     private static final int MAX_HEADERS = 16 << 10;
 
-    /** Real clients finish a handshake much sooner. */
-    private static final int HANDSHAKE_SECONDS = 5;
+    /** A connection that watches this machine never begins its handshake. */
+    private static final long HANDSHAKE_SECONDS = Connections.FIRST_SILENCE.toSeconds();
 
     private static final long LAG_MILLIS = 5_000;
 

@@ -161,11 +161,29 @@ class ListenerTest {
             slow.getOutputStream()
                     .write("GET / HTTP/1.1\r\nX-A".getBytes(StandardCharsets.US_ASCII));
             assertThat(api.get("/primary").status()).isEqualTo(200);
-            api.node.clockOffset.addAndGet(Connections.SILENCE.toNanos() + 1);
+            api.node.clockOffset.addAndGet(Connections.FIRST_SILENCE.toNanos() + 1);
             idle.setSoTimeout(10_000);
             slow.setSoTimeout(10_000);
             assertThat(idle.getInputStream().read()).isEqualTo(-1);
             assertThat(slow.getInputStream().read()).isEqualTo(-1);
+        }
+    }
+
+    @Test
+    void aConnectionThatOnlyWatchesOutlastsOneThatWasUsed() throws Exception {
+        byte[] request = "GET /primary HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+        try (Api api = Api.start();
+                Socket watching = new Socket(InetAddress.getLoopbackAddress(), api.server.port());
+                Socket used = new Socket(InetAddress.getLoopbackAddress(), api.server.port())) {
+            used.setSoTimeout(10_000);
+            used.getOutputStream().write(request);
+            assertThat(used.getInputStream().read()).isEqualTo('H');
+            assertThat(api.get("/primary").status()).isEqualTo(200);
+            api.node.clockOffset.addAndGet(Connections.SILENCE.toNanos() + 1);
+            used.getInputStream().readAllBytes();
+
+            watching.getOutputStream().write(request);
+            assertThat(watching.getInputStream().read()).isEqualTo('H');
         }
     }
 

@@ -100,7 +100,7 @@ public record ProcessIdentity(long pid, long startTicks) {
                 return Optional.empty();
             }
             // the name is in parentheses and may hold anything, also blanks and parentheses
-            String[] fields = text.substring(text.lastIndexOf(')') + 2).split(" ", -1);
+            String[] fields = text.substring(text.lastIndexOf(')') + 2).split(" ", 30);
             boolean doomed =
                     (Long.parseLong(fields[6]) & EXITING) != 0
                             || (Long.parseLong(fields[28]) & SIGKILL) != 0;
