@@ -19,7 +19,8 @@ public interface LoopClock {
     Timer schedule(Duration delay, Runnable task);
 
     /**
-     * Like {@link #schedule}, but also on time if the machine was suspended meanwhile. That wakes an idle agent every second.
+     * Like {@link #schedule}, but also on time if the machine was suspended meanwhile. That wakes
+     * an idle agent every second.
      */
     default Timer alarm(Duration delay, Runnable task) {
         return schedule(delay, task);

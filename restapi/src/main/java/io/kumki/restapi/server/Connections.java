@@ -1,19 +1,19 @@
 package io.kumki.restapi.server;
 
-import java.util.function.Predicate;
-import java.util.Comparator;
 import io.kumki.restapi.http.ListeningSocket;
 import io.kumki.restapi.metrics.RestMeter;
 import io.netty.channel.Channel;
 import io.vertx.core.http.HttpConnection;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Tracks the connections of one listener and closes silent ones. A connection counts as silent
@@ -28,7 +28,8 @@ public final class Connections {
     public static final Duration SILENCE = Duration.ofSeconds(10);
 
     /**
-     * The same before a connection's first request. The other agents keep such a connection to watch this machine, and each new one costs both sides CPU time.
+     * The same before a connection's first request. The other agents keep such a connection to
+     * watch this machine, and each new one costs both sides CPU time.
      */
     static final Duration FIRST_SILENCE = Duration.ofMinutes(1);
 
@@ -71,7 +72,8 @@ public final class Connections {
 
         /** The time until the idle timeout. */
         Duration left(long nowNanos) {
-            return (phase == Phase.UNUSED ? FIRST_SILENCE : SILENCE).minusNanos(nowNanos - sinceNanos);
+            return (phase == Phase.UNUSED ? FIRST_SILENCE : SILENCE)
+                    .minusNanos(nowNanos - sinceNanos);
         }
     }
 
@@ -107,7 +109,8 @@ public final class Connections {
         Channel channel = ListeningSocket.channel(connection);
         handshaking.remove(channel);
         if (open.size() >= LIMIT) {
-            Optional<Channel> leaving = longest(Phase::isSilent).or(() -> longest(Phase.READING::equals));
+            Optional<Channel> leaving =
+                    longest(Phase::isSilent).or(() -> longest(Phase.READING::equals));
             if (leaving.isEmpty()) {
                 meter.cut(RestMeter.Cut.REFUSED);
                 connection.close();

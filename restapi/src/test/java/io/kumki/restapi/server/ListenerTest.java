@@ -171,7 +171,8 @@ class ListenerTest {
 
     @Test
     void aConnectionThatOnlyWatchesOutlastsOneThatWasUsed() throws Exception {
-        byte[] request = "GET /primary HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
+        byte[] request =
+                "GET /primary HTTP/1.1\r\nHost: x\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
         try (Api api = Api.start();
                 Socket watching = new Socket(InetAddress.getLoopbackAddress(), api.server.port());
                 Socket used = new Socket(InetAddress.getLoopbackAddress(), api.server.port())) {
