@@ -76,7 +76,7 @@ final class ImageAccessRules {
         }
         // kumkictl uses the member's published address, also inside the container
         draft.setDefault("restapi.allowlist_include_members", true);
-        // In a cluster, any entry would block the members' POST /failsafe.
+        // With an entry, an agent that starts without etcd would refuse POST /failsafe.
         if (modes.standalone()) {
             draft.setDefault("restapi.allowlist", List.of("127.0.0.1", "::1"));
         }
