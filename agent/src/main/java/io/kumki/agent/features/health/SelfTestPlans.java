@@ -80,7 +80,7 @@ public record SelfTestPlans(
         boolean leads = now.leadership().held(view.nowNanos());
         cluster.ifPresent(known -> plans.addAll(ofPeers(postgres, known, now.name(), leads)));
         cluster.ifPresent(
-                known -> plans.addAll(WitnessPorts.plans(known, new MemberName(now.name()))));
+                known -> plans.addAll(StandbyPorts.plans(known, new MemberName(now.name()))));
         node.citus()
                 .filter(citus -> citus.group() == CitusNode.COORDINATOR && leads)
                 .ifPresent(citus -> plans.addAll(ofCoordinator(new CitusProbes(citus, postgres))));

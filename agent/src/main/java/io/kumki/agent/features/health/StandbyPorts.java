@@ -19,14 +19,14 @@ import java.util.Optional;
  * Tests whether a synchronous standby reaches the other standbys' agents. It needs them only in a
  * fast failover, so nothing else would show a firewall between them.
  */
-final class WitnessPorts {
+final class StandbyPorts {
 
     private static final Duration PASS_LIFE = Duration.ofSeconds(20);
 
     /** Long enough for one lost packet, and shorter than a reader waits. */
     private static final int LIMIT_MILLIS = 2_000;
 
-    private WitnessPorts() {}
+    private StandbyPorts() {}
 
     static List<Plan> plans(ClusterView cluster, MemberName me) {
         if (!cluster.sync().namesStandby(me)
