@@ -3,17 +3,19 @@ package io.kumki.restapi.server;
 import io.kumki.restapi.http.ListeningSocket;
 import io.kumki.restapi.metrics.RestMeter;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.vertx.core.http.HttpConnection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /**
  * Tracks the connections of one listener and closes silent ones. A connection counts as silent
@@ -28,8 +30,8 @@ public final class Connections {
     public static final Duration SILENCE = Duration.ofSeconds(10);
 
     /**
-     * The same before a connection's first request. The other agents keep such a connection to
-     * watch this machine, and each new one costs both sides CPU time.
+     * The same before a connection's first byte. The other agents keep such a connection to watch
+     * this machine, and each new one costs both sides CPU time.
      */
     static final Duration FIRST_SILENCE = Duration.ofMinutes(1);
 
@@ -46,7 +48,7 @@ public final class Connections {
     private static final long NEGLIGIBLE_NANOS = 100_000_000;
 
     private enum Phase {
-        /** Silent, and no request has arrived yet. */
+        /** Silent, and not one byte has arrived yet. */
         UNUSED,
         SILENT,
         /** A handler is working for a client that may be anonymous. */
@@ -83,7 +85,7 @@ public final class Connections {
     private final Map<Channel, State> open = new LinkedHashMap<>();
 
     /** Accepted and not opened yet, the oldest first. */
-    private final Set<Channel> handshaking = new LinkedHashSet<>();
+    private final Map<Channel, State> handshaking = new LinkedHashMap<>();
 
     private long pass = 1;
     private boolean passEnding;
@@ -93,10 +95,20 @@ public final class Connections {
     }
 
     /** Tracks a new connection. Vert.x reports it only after the TLS handshake. */
-    void accepted(Channel channel) {
-        handshaking.add(channel);
+    void accepted(Channel channel, LongSupplier nowNanos) {
+        handshaking.put(channel, new State(Phase.UNUSED, nowNanos.getAsLong(), 0, 0));
+        channel.pipeline()
+                .addFirst(
+                        new ChannelInboundHandlerAdapter() {
+                            @Override
+                            public void channelRead(ChannelHandlerContext context, Object bytes) {
+                                used(channel, nowNanos.getAsLong());
+                                context.fireChannelRead(bytes);
+                                context.pipeline().remove(this);
+                            }
+                        });
         while (handshaking.size() > HANDSHAKES) {
-            Channel oldest = handshaking.iterator().next();
+            Channel oldest = handshaking.keySet().iterator().next();
             handshaking.remove(oldest);
             if (oldest.isOpen()) {
                 meter.cut(RestMeter.Cut.HANDSHAKE);
@@ -105,9 +117,18 @@ public final class Connections {
         }
     }
 
+    /** From its first byte on, a connection has only the short idle timeout. */
+    private void used(Channel channel, long nowNanos) {
+        handshaking.replace(channel, new State(Phase.SILENT, nowNanos, 0, 0));
+        State before = open.get(channel);
+        if (before != null && before.phase() == Phase.UNUSED) {
+            change(channel, Phase.SILENT, nowNanos);
+        }
+    }
+
     void opened(HttpConnection connection, long nowNanos) {
         Channel channel = ListeningSocket.channel(connection);
-        handshaking.remove(channel);
+        State arrived = handshaking.remove(channel);
         if (open.size() >= LIMIT) {
             Optional<Channel> leaving =
                     longest(Phase::isSilent).or(() -> longest(Phase.READING::equals));
@@ -120,7 +141,9 @@ public final class Connections {
             meter.cut(RestMeter.Cut.CROWDED);
             ListeningSocket.cut(leaving.get());
         }
-        open.put(channel, new State(Phase.UNUSED, nowNanos, 0, 0));
+        open.put(
+                channel,
+                new State(arrived == null ? Phase.SILENT : arrived.phase(), nowNanos, 0, 0));
         connection.closeHandler(_ -> closed(channel));
         meter.connections(open.size());
     }
@@ -197,23 +220,28 @@ public final class Connections {
 
     /** Returns the time until the next connection can reach the idle timeout. */
     Duration closeSilent(long nowNanos) {
-        handshaking.removeIf(channel -> !channel.isOpen());
+        handshaking.keySet().removeIf(channel -> !channel.isOpen());
+        closeSilent(handshaking, nowNanos);
+        closeSilent(open, nowNanos);
+        return Stream.concat(handshaking.values().stream(), open.values().stream())
+                .filter(state -> state.phase().isSilent())
+                .map(state -> state.left(nowNanos))
+                .min(Comparator.naturalOrder())
+                .orElse(SILENCE);
+    }
+
+    private void closeSilent(Map<Channel, State> connections, long nowNanos) {
         List<Channel> leaving = new ArrayList<>();
-        open.forEach((connection, state) -> {
+        connections.forEach((connection, state) -> {
             if (state.phase().isSilent() && state.left(nowNanos).isNegative()) {
                 leaving.add(connection);
             }
         });
         leaving.forEach(connection -> {
             meter.cut(RestMeter.Cut.SILENT);
-            open.remove(connection);
+            connections.remove(connection);
             ListeningSocket.cut(connection);
         });
-        return open.values().stream()
-                .filter(state -> state.phase().isSilent())
-                .map(state -> state.left(nowNanos))
-                .min(Comparator.naturalOrder())
-                .orElse(SILENCE);
     }
 
     private Optional<Channel> longest(Predicate<Phase> phases) {

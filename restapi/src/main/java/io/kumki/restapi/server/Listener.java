@@ -40,7 +40,7 @@ final class Listener {
 
     private static final int MAX_HEADERS = 16 << 10;
 
-    /** A connection that watches this machine never begins its handshake. */
+    /** This long, because a connection that watches this machine never begins its handshake. */
     private static final long HANDSHAKE_SECONDS = Connections.FIRST_SILENCE.toSeconds();
 
     private static final long LAG_MILLIS = 5_000;
@@ -100,7 +100,11 @@ final class Listener {
                                     .with(singleThreadOptions())
                                     .withTransport(
                                             new WatchedTransport(
-                                                    socket::listening, connections::accepted))
+                                                    socket::listening,
+                                                    channel ->
+                                                            connections.accepted(
+                                                                    channel,
+                                                                    ports.view()::nowNanos)))
                                     .build();
                     // an exception must fail the future, or the caller would wait indefinitely
                     vertx.runOnContext(_ ->

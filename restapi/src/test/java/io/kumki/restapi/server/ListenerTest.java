@@ -161,11 +161,12 @@ class ListenerTest {
             slow.getOutputStream()
                     .write("GET / HTTP/1.1\r\nX-A".getBytes(StandardCharsets.US_ASCII));
             assertThat(api.get("/primary").status()).isEqualTo(200);
-            api.node.clockOffset.addAndGet(Connections.FIRST_SILENCE.toNanos() + 1);
             idle.setSoTimeout(10_000);
             slow.setSoTimeout(10_000);
-            assertThat(idle.getInputStream().read()).isEqualTo(-1);
+            api.node.clockOffset.addAndGet(Connections.SILENCE.toNanos() + 1);
             assertThat(slow.getInputStream().read()).isEqualTo(-1);
+            api.node.clockOffset.addAndGet(Connections.FIRST_SILENCE.toNanos());
+            assertThat(idle.getInputStream().read()).isEqualTo(-1);
         }
     }
 
