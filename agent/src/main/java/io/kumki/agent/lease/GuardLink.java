@@ -147,7 +147,7 @@ final class GuardLink implements ShortLeasePort {
         Optional<UrlPlace> place = UrlPlace.parse(url);
         int port =
                 place.map(UrlPlace::port)
-                        .map(named -> named.orElse(url.startsWith("https") ? 443 : 80))
+                        .map(named -> named.orElse(UrlPlace.standardHttpPort(url)))
                         .orElse(0);
         return place.map(found -> addresses(found.host())).orElse(List.of(NO_ADDRESS)).stream()
                 .map(address -> " " + member.guardKey().orElseThrow() + " " + address + " " + port)

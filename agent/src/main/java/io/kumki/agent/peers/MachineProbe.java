@@ -72,7 +72,7 @@ final class MachineProbe {
         Optional<InetSocketAddress> agent =
                 member.addresses()
                         .apiUrl()
-                        .flatMap(url -> address(url, url.startsWith("https") ? 443 : 80));
+                        .flatMap(url -> address(url, UrlPlace.standardHttpPort(url)));
         Optional<InetSocketAddress> server =
                 member.addresses().connUrl().flatMap(url -> address(url, 5432));
         if (agent.isEmpty() || server.isEmpty()) {

@@ -1,6 +1,7 @@
 package io.kumki.ctl.rest;
 
 import io.kumki.common.net.Keepalive;
+import io.kumki.dcs.cluster.UrlPlace;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
@@ -82,7 +83,7 @@ final class WatchedRequest {
     }
 
     private static Port probe(URI uri) {
-        int standard = "https".equalsIgnoreCase(uri.getScheme()) ? 443 : 80;
+        int standard = UrlPlace.standardHttpPort(uri.toString());
         InetSocketAddress address =
                 new InetSocketAddress(uri.getHost(), uri.getPort() < 0 ? standard : uri.getPort());
         if (address.isUnresolved()) {

@@ -47,7 +47,7 @@ public record SharedAddress(Service service, String url, List<MemberName> member
                     HostSpelling.isLocalhost(place.host())
                             ? "localhost"
                             : HostSpelling.canonical(place.host());
-            int httpPort = "https".equalsIgnoreCase(url.getScheme()) ? 443 : 80;
+            int httpPort = UrlPlace.standardHttpPort(url.toString());
             return this == REST
                     ? host + " " + place.port().orElse(httpPort) + url.getRawPath()
                     : host + " " + place.port().orElse(5432);

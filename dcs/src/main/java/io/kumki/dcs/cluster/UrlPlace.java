@@ -22,6 +22,11 @@ public record UrlPlace(String host, OptionalInt port) {
             Pattern.compile(
                     "(?:[^@]*@)?(?:\\[(?<ipv6>[^\\[\\]]+)\\]|(?<name>[^:@\\[\\]]+))(?::(?<port>[0-9]{1,5})?)?");
 
+    /** The port of an HTTP or HTTPS URL that names none. */
+    public static int standardHttpPort(String url) {
+        return url.regionMatches(true, 0, "https:", 0, "https:".length()) ? 443 : 80;
+    }
+
     /** Like {@link #of}, and also empty if the text is no URL. */
     public static Optional<UrlPlace> parse(String url) {
         try {

@@ -57,10 +57,7 @@ final class StandbyPorts {
                                                 name,
                                                 place.host(),
                                                 place.port()
-                                                        .orElse(
-                                                                url.startsWith("https")
-                                                                        ? 443
-                                                                        : 80))));
+                                                        .orElse(UrlPlace.standardHttpPort(url)))));
     }
 
     private static List<SelfTest> connect(String name, String host, int port) throws IOException {
