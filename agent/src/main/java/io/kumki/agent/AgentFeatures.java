@@ -153,7 +153,7 @@ final class AgentFeatures {
                         new RepositoryMemory(core.store));
         changes = new LeaderChangeRecorder(core.store);
         fitness = new Fitness(core::wake);
-        damage = new DamageWatch(postgres, core::wake);
+        damage = new DamageWatch(postgres, query -> core.server.mayFindRows(query), core::wake);
         volume = new VolumeMemory(core.store, postgres);
         dumps = new Dumps(core::node, postgres, core.peers::takesDumps, clock);
         procedures = new AgentProcedures(vertx, core, citus);
@@ -189,7 +189,7 @@ final class AgentFeatures {
                 withEtcd(fitness::afterTurn),
                 always(damage::afterTurn),
                 always(new SlotMarker(postgres)::afterTurn),
-                always(new Subscriptions(postgres, clock::nanos)::afterTurn),
+                always(new Subscriptions(postgres, core.server::mayFindRows, clock::nanos)::afterTurn),
                 always(new RewindGrants(postgres)::afterTurn),
                 always(new WalExpiry(postgres)::afterTurn),
                 always(procedures.rollingRestarter()),

@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres;
 
+import io.kumki.agent.postgres.process.RowCheck;
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.bootstrap.BackupRepository;
@@ -137,6 +138,11 @@ public final class LocalPostgres implements PostgresServer {
     /** Ends each observation with a blocking call of {@code look} for the data directory. */
     public void alsoObserve(Consumer<Path> look) {
         operations.alsoObserve(look);
+    }
+
+    /** See {@link RowCheck#mayFindRows}. Unlike the other methods, it blocks. */
+    public boolean mayFindRows(String query) {
+        return operations.rows().mayFindRows(query);
     }
 
     private static void notLooked(Throwable failure) {

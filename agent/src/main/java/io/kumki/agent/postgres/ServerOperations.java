@@ -1,5 +1,6 @@
 package io.kumki.agent.postgres;
 
+import io.kumki.agent.postgres.process.RowCheck;
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.bootstrap.BackupRepository;
@@ -89,6 +90,7 @@ final class ServerOperations {
     private final Heartbeat work;
     private final Heartbeat slotConnection;
     private final WalPosition walPosition;
+    private final RowCheck rows;
     private final ServerObserver observer;
     private final HealthWatch health;
     private final ServerWatch watch;
@@ -123,6 +125,7 @@ final class ServerOperations {
                 new WalPosition(
                         process,
                         new Heartbeat(installation, "position", WalPosition.STATEMENT_LIMIT));
+        rows = new RowCheck(process, work);
         health = new HealthWatch(installation, System::nanoTime, InstantSource.system());
         watch = new ServerWatch(process);
         stalls = new StallWatch(installation, process, heartbeat, System::nanoTime);
@@ -252,6 +255,10 @@ final class ServerOperations {
 
     void stopArchiver() {
         stopper.leaveBacklog();
+    }
+
+    RowCheck rows() {
+        return rows;
     }
 
     WalPosition walPosition() {

@@ -1,5 +1,6 @@
 package io.kumki.agent.features.health;
 
+import java.util.function.Predicate;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.rejoin.data.DamageMark;
 import io.kumki.agent.postgres.rejoin.data.DamageMark.Failure;
@@ -51,6 +52,7 @@ public final class DamageWatch {
                     LOG,
                     "can't read or record the server's checksum failures; trying again");
     private final Supplier<PostgresConfig> postgres;
+    private final Predicate<String> mayFindRows;
     private final Runnable wake;
     private volatile List<String> places = List.of();
 
@@ -58,10 +60,12 @@ public final class DamageWatch {
     private boolean answered;
 
     /**
+     * @param mayFindRows tries a query without a login
      * @param wake starts a turn, from any thread
      */
-    public DamageWatch(Supplier<PostgresConfig> postgres, Runnable wake) {
+    public DamageWatch(Supplier<PostgresConfig> postgres, Predicate<String> mayFindRows, Runnable wake) {
         this.postgres = postgres;
+        this.mayFindRows = mayFindRows;
         this.wake = wake;
     }
 
@@ -80,7 +84,7 @@ public final class DamageWatch {
     /** Doesn't block. The mark is also read while the server is down, in time for an election. */
     public void afterTurn(Situation s) {
         boolean answers = s.server().answer().isPresent() && s.ongoing().isEmpty();
-        Background.Work look = () -> update(answers ? ask() : List.of());
+        Background.Work look = () -> update(answers && mayFindRows.test(FAILURES) ? ask() : List.of());
         if (answers == answered) {
             work.startIfDue(INTERVAL, look);
         } else {

@@ -1,5 +1,6 @@
 package io.kumki.agent.features.subscriptions;
 
+import java.util.function.Predicate;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
@@ -29,7 +30,7 @@ public final class Subscriptions {
 
     private static final Duration INTERVAL = Duration.ofSeconds(3);
 
-    /** Most servers have no subscription, and each look costs a login. */
+    /** Most servers have no subscription. */
     private static final Duration WITHOUT_ANY = Duration.ofSeconds(15);
 
     /** Each subscription has an origin. */
@@ -37,6 +38,7 @@ public final class Subscriptions {
             "SELECT FROM pg_replication_origin WHERE NOT pg_is_in_recovery() LIMIT 1";
 
     private final Supplier<PostgresConfig> configuration;
+    private final Predicate<String> mayFindRows;
     private final CommitModes modes;
     private final PeriodicWork looks =
             new PeriodicWork(
@@ -52,9 +54,11 @@ public final class Subscriptions {
 
     /**
      * @param configuration called on the loop's context
+     * @param mayFindRows tries a query without a login
      */
-    public Subscriptions(Supplier<PostgresConfig> configuration, LongSupplier nanoClock) {
+    public Subscriptions(Supplier<PostgresConfig> configuration, Predicate<String> mayFindRows, LongSupplier nanoClock) {
         this.configuration = configuration;
+        this.mayFindRows = mayFindRows;
         this.modes = new CommitModes(nanoClock);
     }
 
@@ -69,6 +73,9 @@ public final class Subscriptions {
     }
 
     private void look(PostgresConfig config) throws SQLException, InterruptedException {
+        if (!any && !mayFindRows.test(ANY)) {
+            return;
+        }
         Target server = Target.local(config, "subscriptions");
         try (Connection connection = PgConnections.open(server, HeldSubscriptions.LIMIT)) {
             any = Sql.exists(connection, ANY);
