@@ -189,7 +189,9 @@ final class AgentFeatures {
                 withEtcd(fitness::afterTurn),
                 always(damage::afterTurn),
                 always(new SlotMarker(postgres)::afterTurn),
-                always(new Subscriptions(postgres, core.server::mayFindRows, clock::nanos)::afterTurn),
+                always(
+                        new Subscriptions(postgres, core.server::mayFindRows, clock::nanos)
+                                ::afterTurn),
                 always(new RewindGrants(postgres)::afterTurn),
                 always(new WalExpiry(postgres)::afterTurn),
                 always(procedures.rollingRestarter()),

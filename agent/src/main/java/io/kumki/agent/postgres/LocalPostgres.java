@@ -1,10 +1,10 @@
 package io.kumki.agent.postgres;
 
-import io.kumki.agent.postgres.process.RowCheck;
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.bootstrap.BackupRepository;
 import io.kumki.agent.postgres.health.WalPosition;
+import io.kumki.agent.postgres.process.RowCheck;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;

@@ -1,6 +1,5 @@
 package io.kumki.agent.postgres;
 
-import io.kumki.agent.postgres.process.RowCheck;
 import io.kumki.agent.config.BootstrapConfig;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.bootstrap.BackupRepository;
@@ -20,6 +19,7 @@ import io.kumki.agent.postgres.process.Heartbeat;
 import io.kumki.agent.postgres.process.Orphans;
 import io.kumki.agent.postgres.process.ReplayBlockers;
 import io.kumki.agent.postgres.process.ReplayCheck;
+import io.kumki.agent.postgres.process.RowCheck;
 import io.kumki.agent.postgres.process.ServerConfiguration;
 import io.kumki.agent.postgres.process.ServerHooks;
 import io.kumki.agent.postgres.process.ServerProcess;

@@ -1,6 +1,5 @@
 package io.kumki.agent.features.health;
 
-import java.util.function.Predicate;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.rejoin.data.DamageMark;
 import io.kumki.agent.postgres.rejoin.data.DamageMark.Failure;
@@ -21,6 +20,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,7 +63,8 @@ public final class DamageWatch {
      * @param mayFindRows tries a query without a login
      * @param wake starts a turn, from any thread
      */
-    public DamageWatch(Supplier<PostgresConfig> postgres, Predicate<String> mayFindRows, Runnable wake) {
+    public DamageWatch(
+            Supplier<PostgresConfig> postgres, Predicate<String> mayFindRows, Runnable wake) {
         this.postgres = postgres;
         this.mayFindRows = mayFindRows;
         this.wake = wake;
@@ -84,7 +85,8 @@ public final class DamageWatch {
     /** Doesn't block. The mark is also read while the server is down, in time for an election. */
     public void afterTurn(Situation s) {
         boolean answers = s.server().answer().isPresent() && s.ongoing().isEmpty();
-        Background.Work look = () -> update(answers && mayFindRows.test(FAILURES) ? ask() : List.of());
+        Background.Work look =
+                () -> update(answers && mayFindRows.test(FAILURES) ? ask() : List.of());
         if (answers == answered) {
             work.startIfDue(INTERVAL, look);
         } else {

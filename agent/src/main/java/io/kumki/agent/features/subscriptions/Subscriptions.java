@@ -1,6 +1,5 @@
 package io.kumki.agent.features.subscriptions;
 
-import java.util.function.Predicate;
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.sql.PgConnections;
 import io.kumki.agent.postgres.sql.PgConnections.Target;
@@ -12,6 +11,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -56,7 +56,10 @@ public final class Subscriptions {
      * @param configuration called on the loop's context
      * @param mayFindRows tries a query without a login
      */
-    public Subscriptions(Supplier<PostgresConfig> configuration, Predicate<String> mayFindRows, LongSupplier nanoClock) {
+    public Subscriptions(
+            Supplier<PostgresConfig> configuration,
+            Predicate<String> mayFindRows,
+            LongSupplier nanoClock) {
         this.configuration = configuration;
         this.mayFindRows = mayFindRows;
         this.modes = new CommitModes(nanoClock);

@@ -2,12 +2,12 @@ package io.kumki.agent.postgres.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kumki.common.sql.Sql;
 import io.kumki.agent.postgres.ServerFixture;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import io.kumki.agent.postgres.sql.PgConnections;
+import io.kumki.common.sql.Sql;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.SQLException;
