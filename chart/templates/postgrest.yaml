@@ -20,7 +20,7 @@ spec:
           resources: {{ toJson .Values.postgrest.resources }}
           env:
             - name: PGRST_DB_URI
-              value: postgresql://authenticator@{{ include "kumki.name" . }}-primary/{{ .Values.database.name }}?target_session_attrs=read-write&connect_timeout=3&keepalives_idle=5&tcp_user_timeout=10000
+              value: postgresql://authenticator@{{ include "kumki.name" . }}-primary/{{ .Values.database.name }}?target_session_attrs=read-write&connect_timeout=3&keepalives_idle=5&keepalives_interval=1&tcp_user_timeout=10000
             - name: PGPASSWORD
               valueFrom:
                 secretKeyRef: {name: {{ include "kumki.secret" . | quote }}, key: postgrest-password}
