@@ -141,7 +141,7 @@ final class GeneratedMachine {
     }
 
     static String withTestPorts(String text) {
-        return Pattern.compile(":(\\d{4})\\b")
+        return Pattern.compile(":(" + String.join("|", PORTS.keySet()) + ")\\b")
                 .matcher(text)
                 .replaceAll(port -> ":" + PORTS.get(port.group(1)));
     }
