@@ -7,6 +7,7 @@ import io.kumki.agent.postgres.files.PostmasterPid;
 import io.kumki.agent.postgres.files.ProcessIdentity;
 import io.kumki.agent.postgres.settings.ServerSetup;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,10 +94,13 @@ public final class CoveredServer {
     private boolean isCovered(long pid) {
         Optional<DirectoryIdentity> home = DirectoryIdentity.whereWorks(pid);
         Optional<DirectoryIdentity> ours = DirectoryIdentity.of(installation.dataDir());
+        Path cwd = Path.of("/proc/" + pid + "/cwd");
         return home.isPresent()
                 && ours.isPresent()
                 && !home.equals(ours)
-                && PostmasterPid.read(Path.of("/proc/" + pid + "/cwd"))
+                // it may be any program's directory, and opening a pipe there would block
+                && Files.isRegularFile(cwd.resolve("postmaster.pid"))
+                && PostmasterPid.read(cwd)
                         .filter(file -> file.pid() == pid)
                         .filter(file -> leadsToDataDirectory(pid, file.dataDirectory()))
                         .isPresent()
