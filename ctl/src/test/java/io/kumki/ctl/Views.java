@@ -138,7 +138,8 @@ public final class Views {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.empty(),
-                        List.of()));
+                        List.of(),
+                        Optional.empty()));
     }
 
     public Views site(String name, String site) {

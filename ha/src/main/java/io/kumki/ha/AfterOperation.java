@@ -11,6 +11,7 @@ import io.kumki.ha.model.OperationOutcome;
 import io.kumki.ha.model.Rejoin;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.StandbyTarget;
+import io.kumki.ha.model.Upstream;
 import io.kumki.ha.standby.RejoinRules;
 import io.kumki.ha.standby.Repair;
 import java.time.Duration;
@@ -131,6 +132,7 @@ public final class AfterOperation {
             case Operation.Promote() ->
                     done
                             ? memory.inElection(it -> it.withYieldUntilNanos(OptionalLong.empty()))
+                                    .inLeader(it -> it.withPromotedNanos(OptionalLong.of(nowNanos)))
                             : promotionFailed(memory, outcome, ttl, nowNanos);
             case Operation.StepDown _ ->
                     memory.inLeader(it ->
@@ -147,6 +149,15 @@ public final class AfterOperation {
                                             assess,
                                             new Divergence.Unknown(outcome.text()),
                                             nowNanos));
+            case Operation.WeighCopy(Upstream leader, int timeline) ->
+                    memory.withRejoin(
+                            rejoin.withWeighedWith(
+                                            Optional.of(
+                                                    new Rejoin.VerdictLeader(
+                                                            leader.member(), timeline)))
+                                    .withCopyIsQuicker(
+                                            outcome instanceof OperationOutcome.Weighed weighed
+                                                    && weighed.copies()));
             case Operation.Rewind _ -> {
                 Memory known = memory.withRejoin(rewound(rejoin, outcome, nowNanos));
                 yield done ? known : known.inHistory(it -> it.withLineage(Optional.empty()));
@@ -159,10 +170,14 @@ public final class AfterOperation {
                     memory.inElection(it ->
                             it.withVoteRetryAtNanos(
                                     OptionalLong.of(nowNanos + RELOAD_AGAIN.toNanos())));
+            case Operation.Follow(StandbyTarget target)
+                    when target.equals(StandbyTarget.DETACHED) ->
+                    memory.inStandby(it -> it.withDetached(true));
             case Operation.Follow _ ->
                     memory.withRejoin(
-                            (done ? rejoin.waitingAgain(nowNanos) : rejoin)
-                                    .withRetryAtNanos(retry(done ? 0 : 1, nowNanos)));
+                                    (done ? rejoin.waitingAgain(nowNanos) : rejoin)
+                                            .withRetryAtNanos(retry(done ? 0 : 1, nowNanos)))
+                            .inStandby(it -> it.withDetached(false));
             case Operation.Restart(Duration limit) ->
                     outcome instanceof OperationOutcome.StillStarting
                             ? memory.inLeader(it ->

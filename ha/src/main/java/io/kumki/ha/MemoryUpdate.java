@@ -1,5 +1,6 @@
 package io.kumki.ha;
 
+import io.kumki.dcs.cluster.Lineage;
 import io.kumki.ha.election.ElectionWatch;
 import io.kumki.ha.fencing.FailsafeRules;
 import io.kumki.ha.history.RemoteWatch;
@@ -18,6 +19,7 @@ import io.kumki.ha.standby.FastFailoverRules;
 import io.kumki.ha.standby.Readers;
 import io.kumki.ha.standby.StandbyWatch;
 import io.kumki.ha.sync.SyncLeaveRules;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Updates the memory with this turn's observations, before any rule runs. */
@@ -26,11 +28,13 @@ public final class MemoryUpdate {
     private MemoryUpdate() {}
 
     public static Memory refresh(Situation s) {
+        Optional<Lineage> lineage = WalOrigin.refresh(s);
         HistoryMemory history =
                 new HistoryMemory(
                         EtcdRollback.refresh(s),
                         TimelineCheck.refresh(s),
-                        WalOrigin.refresh(s),
+                        lineage,
+                        WalOrigin.received(s, lineage),
                         RemoteWatch.refresh(s));
         Memory memory =
                 s.memory()

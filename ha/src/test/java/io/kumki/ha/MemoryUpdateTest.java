@@ -7,6 +7,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.dcs.cluster.ClusterStatus;
+import io.kumki.dcs.cluster.Lineage;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.ha.history.RemoteWatch;
@@ -15,7 +16,6 @@ import io.kumki.ha.model.Action;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Divergence;
-import io.kumki.ha.model.Lineage;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.Postmaster;

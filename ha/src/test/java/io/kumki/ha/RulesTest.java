@@ -8,6 +8,7 @@ import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.params.provider.Arguments.argumentSet;
 
+import io.kumki.dcs.cluster.Lineage;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ScheduledRestart.Conditions;
@@ -36,7 +37,6 @@ import io.kumki.ha.model.Action;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LifecycleMemory.BootstrapStage;
-import io.kumki.ha.model.Lineage;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import io.kumki.ha.model.LocalServer.DataDirectory;
@@ -45,6 +45,7 @@ import io.kumki.ha.model.OperatorCommand;
 import io.kumki.ha.model.Rejoin;
 import io.kumki.ha.model.StandbyTarget;
 import io.kumki.ha.model.Upstream;
+import io.kumki.ha.standby.AfterFailoverRows;
 import io.kumki.ha.standby.FastFailoverRows;
 import io.kumki.ha.standby.FollowerRows;
 import java.time.Duration;
@@ -169,6 +170,7 @@ public class RulesTest {
                         EarlierCopyRows.all(),
                         LastingRows.all(),
                         FollowerRows.all(),
+                        AfterFailoverRows.all(),
                         FastFailoverRows.all(),
                         ElectionRows.all(),
                         VoteRows.all(),

@@ -8,6 +8,7 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.GuardStatus;
 import io.kumki.dcs.cluster.Leadership;
 import io.kumki.dcs.cluster.LineRecord;
+import io.kumki.dcs.cluster.Lineage;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
@@ -32,7 +33,6 @@ import io.kumki.ha.model.Health;
 import io.kumki.ha.model.IgnoredSlot;
 import io.kumki.ha.model.LeaderMemory;
 import io.kumki.ha.model.LifecycleMemory;
-import io.kumki.ha.model.Lineage;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.LocalServer.Answer;
 import io.kumki.ha.model.LocalServer.ClusterState;
@@ -1042,6 +1042,37 @@ public final class Situations {
                 m.inHistory(it ->
                         it.withLineage(
                                 Optional.of(new Lineage(new MemberName(member), timeline)))));
+    }
+
+    /** That member publishes which leader wrote its WAL. */
+    public Situations walOf(String name, String writer, int timeline) {
+        return change(
+                name,
+                member ->
+                        member.withWalOrigin(
+                                Optional.of(new Lineage(new MemberName(writer), timeline))));
+    }
+
+    public Situations replayedBy(String name, long position) {
+        return change(
+                name,
+                member ->
+                        member.withWal(
+                                new Member.WalProgress(
+                                        member.wal().location(),
+                                        member.wal().location(),
+                                        Optional.of(new Lsn(position)),
+                                        member.wal().replicationState(),
+                                        member.wal().timeline())));
+    }
+
+    public Situations detached() {
+        return memory(m -> m.inStandby(it -> it.withDetached(true)));
+    }
+
+    public Situations promoted(Duration ago) {
+        return memory(
+                m -> m.inLeader(it -> it.withPromotedNanos(OptionalLong.of(NOW - ago.toNanos()))));
     }
 
     /** The last one 5 s ago. */

@@ -213,12 +213,17 @@ public record PostgresConfig(
         }
     }
 
-    /** How far a member that should follow may go to come back by itself. */
+    /**
+     * How far a member that should follow may go to come back by itself.
+     *
+     * @param copyIfQuicker whether a base backup may replace a rewind
+     */
     public record Rejoin(
             boolean usePgRewind,
             List<String> rewindOptions,
             boolean removeDataDirectoryOnRewindFailure,
-            boolean removeDataDirectoryOnDivergedTimelines) {}
+            boolean removeDataDirectoryOnDivergedTimelines,
+            boolean copyIfQuicker) {}
 
     /**
      * @param callbacks callback name ({@code on_start}, …) to command

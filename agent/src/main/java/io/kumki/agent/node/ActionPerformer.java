@@ -251,6 +251,10 @@ final class ActionPerformer {
                     local(
                             "the data directory can't be marked as an earlier copy",
                             server.markEarlierCopy());
+            case Action.PauseWalRecycling() -> {
+                server.pauseWalRecycling();
+                yield done();
+            }
             case Action.AcceptDamagedWal() -> {
                 server.acceptDamagedWal();
                 yield done();
@@ -396,6 +400,10 @@ final class ActionPerformer {
                         already
                                 ? Future.succeededFuture(true)
                                 : server.checkpoint().map(result -> result.done()))
+                .compose(written ->
+                        written
+                                ? server.resumeWalRecycling().map(true)
+                                : Future.succeededFuture(false))
                 .onComplete(result -> {
                     checkpointRuns = false;
                     if (result.succeeded() && result.result()) {

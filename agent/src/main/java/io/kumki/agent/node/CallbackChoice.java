@@ -87,6 +87,7 @@ final class CallbackChoice {
                     Operation.CopySlots _,
                     Operation.KeepTimeline _,
                     Operation.Assess _,
+                    Operation.WeighCopy _,
                     Operation.Rewind _,
                     Operation.SingleUserRecovery() -> {}
         }

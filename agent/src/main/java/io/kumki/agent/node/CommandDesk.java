@@ -131,7 +131,8 @@ final class CommandDesk {
                     case OperationOutcome.Failed _,
                             OperationOutcome.Cancelled(),
                             OperationOutcome.Postponed _,
-                            OperationOutcome.Assessed _ ->
+                            OperationOutcome.Assessed _,
+                            OperationOutcome.Weighed _ ->
                             new RestartResult.Failed(outcome.text());
                 });
         restart = null;

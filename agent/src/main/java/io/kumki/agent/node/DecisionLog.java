@@ -154,6 +154,7 @@ final class DecisionLog {
             case Action.AdmitClients _ -> "admit clients";
             case Action.MarkEarlierCopy _ -> "mark the data as an earlier copy";
             case Action.ResumeReplay _ -> "resume the replay";
+            case Action.PauseWalRecycling() -> "pause the recycling of WAL files";
             case Action.AcceptDamagedWal() -> "accept the loss of damaged WAL";
             case Action.UnblockReplay _ -> "end the sessions that block the replay";
             case Action.Reconnect() -> "reconnect to the upstream";

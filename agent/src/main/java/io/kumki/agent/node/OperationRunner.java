@@ -203,6 +203,8 @@ final class OperationRunner {
                 + switch (outcome) {
                     case OperationOutcome.Done(String detail) ->
                             " finished in " + time + (detail.isEmpty() ? "" : ": " + detail);
+                    case OperationOutcome.Weighed(boolean _, String reason) ->
+                            " finished in " + time + ": " + reason;
                     case OperationOutcome.Assessed(var divergence) ->
                             " finished in " + time + ": " + divergence.text();
                     case OperationOutcome.Failed(String reason) ->
@@ -286,6 +288,8 @@ final class OperationRunner {
                                     primary, slots, target, STANDBY_START_LIMIT, run.cancellation));
             case Operation.Assess(var leader, int _) ->
                     server.assess(leader).map(OperationOutcome.Assessed::new);
+            case Operation.WeighCopy(var leader, int _) ->
+                    server.weighCopy(leader).map(OperationOutcome.class::cast);
             case Operation.Rewind(var leader) -> result(server.rewind(leader, run.cancellation));
             case Operation.SingleUserRecovery() ->
                     result(server.recoverInSingleUserMode(run.cancellation));

@@ -20,6 +20,7 @@ import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.OperationOutcome;
 import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.RemoteFit;
 import io.kumki.ha.model.SlotChange;
@@ -202,6 +203,21 @@ public final class LocalPostgres implements PostgresServer {
     @Override
     public void acceptDamagedWal() {
         operations.replay().acceptLoss();
+    }
+
+    @Override
+    public void pauseWalRecycling() {
+        operations.configuration().pauseWalRecycling();
+    }
+
+    @Override
+    public Future<Void> resumeWalRecycling() {
+        return call(() -> operations.configuration().resumeWalRecycling()).mapEmpty();
+    }
+
+    @Override
+    public Future<OperationOutcome.Weighed> weighCopy(Upstream leader) {
+        return call(() -> operations.rejoin().weighCopy(leader));
     }
 
     @Override

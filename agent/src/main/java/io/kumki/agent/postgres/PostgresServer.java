@@ -14,6 +14,7 @@ import io.kumki.ha.model.ArchivePatience;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.OperationOutcome;
 import io.kumki.ha.model.PermanentSlot;
 import io.kumki.ha.model.RemoteFit;
 import io.kumki.ha.model.SlotChange;
@@ -195,6 +196,9 @@ public interface PostgresServer {
      */
     Future<Divergence> assess(Upstream leader);
 
+    /** Whether a base backup should replace the rewind to this leader; changes nothing. */
+    Future<OperationOutcome.Weighed> weighCopy(Upstream leader);
+
     /** What following that remote would mean for the data here; changes nothing. */
     Future<RemoteFit> foresee(Upstream remote);
 
@@ -214,6 +218,17 @@ public interface PostgresServer {
 
     /** Lets the next {@link #promote} go ahead although the WAL is damaged. */
     default void acceptDamagedWal() {}
+
+    /**
+     * Turns {@code wal_recycle} off with the next write of the settings, unless the user has set
+     * it.
+     */
+    default void pauseWalRecycling() {}
+
+    /** Undoes {@link #pauseWalRecycling}. */
+    default Future<Void> resumeWalRecycling() {
+        return Future.succeededFuture();
+    }
 
     /** Resumes paused WAL replay on a standby. */
     Future<OperationResult> resumeReplay();

@@ -10,11 +10,13 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ShellWords;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
 import io.kumki.agent.postgres.rejoin.archive.BacklogArchiver;
+import io.kumki.agent.postgres.rejoin.archive.EarlyArchiving;
 import io.kumki.agent.postgres.rejoin.archive.LastSegment;
 import io.kumki.agent.postgres.rejoin.compare.DivergenceCheck;
 import io.kumki.agent.postgres.rejoin.compare.RemoteProspect;
 import io.kumki.agent.postgres.rejoin.copy.Clone;
 import io.kumki.agent.postgres.rejoin.copy.CloneProgress;
+import io.kumki.agent.postgres.rejoin.copy.CopyOrRewind;
 import io.kumki.agent.postgres.rejoin.data.SingleUserRecovery;
 import io.kumki.agent.postgres.rejoin.data.WorkPlace;
 import io.kumki.agent.postgres.rejoin.rewind.Rewind;
@@ -24,6 +26,7 @@ import io.kumki.dcs.cluster.TimelineHistory;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer.Postmaster;
+import io.kumki.ha.model.OperationOutcome;
 import io.kumki.ha.model.RemoteFit;
 import io.kumki.ha.model.Upstream;
 import java.io.IOException;
@@ -43,6 +46,7 @@ final class RejoinOperations {
     private final Rewind rewind;
     private final SingleUserRecovery recovery;
     private final BacklogArchiver backlog;
+    private final EarlyArchiving archiving;
     private final AtomicBoolean canRewind = new AtomicBoolean();
     private final AtomicReference<Optional<String>> cluster =
             new AtomicReference<>(Optional.empty());
@@ -58,7 +62,10 @@ final class RejoinOperations {
         this.installation = installation;
         this.stopper = stopper;
         PgPrograms programs = installation.programs();
-        clone = new Clone(installation::config, cluster::get, programs, ShellWords::split);
+        archiving = new EarlyArchiving(installation::config, programs);
+        clone =
+                new Clone(
+                        installation::config, cluster::get, programs, ShellWords::split, archiving);
         check = new DivergenceCheck(installation::config, programs, postmaster);
         rewind =
                 new Rewind(
@@ -114,13 +121,25 @@ final class RejoinOperations {
         return check.assess(leader);
     }
 
-    OperationResult rewind(Upstream leader, Cancellation cancellation) {
+    OperationOutcome.Weighed weighCopy(Upstream leader) {
+        archiving.begin();
+        return new CopyOrRewind(installation.config(), installation.programs()).weigh(leader);
+    }
+
+    /** A server that starts archives by itself, or has a {@link BacklogArchiver}. */
+    void endEarlyArchiving() throws IOException {
+        archiving.cancel();
+    }
+
+    OperationResult rewind(Upstream leader, Cancellation cancellation) throws IOException {
+        archiving.finish();
         clone.settleFirst();
         return rewind.run(leader, cancellation);
     }
 
     OperationResult recoverInSingleUserMode(Cancellation cancellation) {
         clone.settleFirst();
+        archiving.begin();
         return recovery.run(cancellation);
     }
 

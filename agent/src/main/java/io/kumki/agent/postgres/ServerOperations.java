@@ -422,6 +422,7 @@ final class ServerOperations {
             Role role, List<String> arguments, Duration limit, Cancellation cancellation)
             throws IOException, InterruptedException {
         closeConnections();
+        rejoin.endEarlyArchiving();
         if (role instanceof Role.Primary || role instanceof Role.Restored) {
             installation.enter(ServerRole.PRIMARY);
         }
@@ -435,6 +436,7 @@ final class ServerOperations {
 
     OperationResult stop(StopMode mode, Optional<Duration> limit, ShutdownListener shutDown)
             throws InterruptedException {
+        health.stopsServer();
         OperationResult stopped = stopper.stop(mode, limit, shutDown);
         if (stopped.done() && !stopped.equals(ServerStopper.NOT_RUNNING)) {
             callbacks.stopped();
@@ -513,6 +515,7 @@ final class ServerOperations {
         SortedMap<String, Boolean> logicalSlots = slots.readiness().ready();
         OperationResult promoted;
         try {
+            archive.beforePromotion();
             Optional<OperationResult> refusal = configuration.beforePromotion();
             promoted = refusal.isPresent() ? refusal.get() : promoter.promote(limit, cancellation);
         } finally {
@@ -553,12 +556,21 @@ final class ServerOperations {
             }
             return started;
         }
+        if (target.upstream().isPresent()) {
+            LimitedFetch.useArchive(installation.dataDir());
+        }
+        if (target.upstream().flatMap(Upstream::member).isPresent()
+                && !files.recoverySettings().getOrDefault("restore_command", "").isEmpty()) {
+            archive.beforeNewLeader();
+        }
         files.write(installation.parameters(), new Role.Standby(settings));
         following.wrote(target);
         if (!configuration.signalReload(server.get())) {
             return new OperationResult.Failed("the server can't be signalled to reload");
         }
-        callbacks.unlessRoleChanges("on_reload", target.remote());
+        if (!target.equals(StandbyTarget.DETACHED)) {
+            callbacks.unlessRoleChanges("on_reload", target.remote());
+        }
         if (target.upstream().isPresent()) {
             archive.afterNewUpstream();
         }

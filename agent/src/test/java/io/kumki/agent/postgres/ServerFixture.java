@@ -118,7 +118,7 @@ public final class ServerFixture implements AutoCloseable {
                 List.of(),
                 new TreeMap<>(),
                 true,
-                new PostgresConfig.Rejoin(true, List.of(), false, false),
+                new PostgresConfig.Rejoin(true, List.of(), false, false, true),
                 List.of("basebackup"),
                 new TreeMap<>(),
                 new PostgresConfig.Scripts(new TreeMap<>(), Optional.empty(), Optional.empty()),

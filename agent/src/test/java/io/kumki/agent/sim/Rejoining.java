@@ -162,6 +162,19 @@ final class Rejoining {
         return copy(agent, source.get(), UnfinishedWork.REWIND, cancellation);
     }
 
+    /** The real estimate also requires that the local timeline is an ancestor of the leader's. */
+    boolean mayCopy(Upstream leader) {
+        return chance.happens(0.5)
+                && reachable(leader)
+                        .filter(source ->
+                                source.systemIdentifier().equals(server.systemIdentifier()))
+                        .filter(source ->
+                                source.branch().history().entries().stream()
+                                        .anyMatch(entry ->
+                                                entry.timeline() == server.branch().timeline()))
+                        .isPresent();
+    }
+
     OperationResult prepareClone(ClonePurpose purpose) {
         preparedAt = world.now();
         roomForBoth =

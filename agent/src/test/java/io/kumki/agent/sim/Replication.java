@@ -109,7 +109,7 @@ final class Replication {
             disconnect("upstream changed");
         }
         SimServer source = wanted == null ? null : servers.apply(wanted);
-        if (source == null || mute) {
+        if (source == null || mute || standby.detached()) {
             feedFromArchive();
             return;
         }

@@ -18,6 +18,7 @@ import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.DamagedWal;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer;
+import io.kumki.ha.model.OperationOutcome;
 import io.kumki.ha.model.SlotChange;
 import io.kumki.ha.model.StandbyTarget;
 import io.kumki.ha.model.Upstream;
@@ -523,6 +524,10 @@ final class SimPostgres implements PostgresServer {
                         server.stopConfirming();
                         node.replication().restart();
                     }
+                    if (target.equals(StandbyTarget.DETACHED)) {
+                        server.detach();
+                        node.replication().restart();
+                    }
                     target.upstream().ifPresent(_ -> server.skipArchive(false));
                     target.upstream()
                             .filter(upstream -> !pointsTo(upstream))
@@ -535,7 +540,9 @@ final class SimPostgres implements PostgresServer {
     }
 
     private boolean pointsTo(Upstream upstream) {
-        return server.confirms() && server.upstream().filter(upstream.host()::equals).isPresent();
+        return server.confirms()
+                && !server.detached()
+                && server.upstream().filter(upstream.host()::equals).isPresent();
     }
 
     private void pointTo(String host) {
@@ -583,6 +590,13 @@ final class SimPostgres implements PostgresServer {
     @Override
     public Future<Divergence> assess(Upstream leader) {
         return rejoining.assess(agent, leader);
+    }
+
+    @Override
+    public Future<OperationOutcome.Weighed> weighCopy(Upstream leader) {
+        return afterwards(
+                takes(10, 200),
+                () -> new OperationOutcome.Weighed(rejoining.mayCopy(leader), "by chance"));
     }
 
     @Override

@@ -51,6 +51,7 @@ final class SimServer {
     private boolean fixed;
 
     private boolean skipsArchive;
+    private boolean detached;
     private boolean confirms = true;
     private boolean standbySignal;
     private boolean backupLabel;
@@ -569,6 +570,16 @@ final class SimServer {
         upstream = name;
         demoted &= name == null;
         confirms = true;
+        detached = false;
+    }
+
+    /** Its upstream refuses the stream, until it is told to follow again. */
+    void detach() {
+        detached = true;
+    }
+
+    boolean detached() {
+        return detached;
     }
 
     /** Whether it connects under its member's name, which commits can wait for. */

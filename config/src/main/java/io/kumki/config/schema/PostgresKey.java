@@ -147,7 +147,8 @@ public enum PostgresKey implements Key {
                     .byDefault(false)),
     REMOVE_DATA_DIRECTORY_ON_DIVERGED_TIMELINES(
             key("postgresql.remove_data_directory_on_diverged_timelines", Form.BOOLEAN)
-                    .means("take a new base backup whenever the data can't be used any more")
+                    .means(
+                            "take a new base backup whenever the data can't be used any more. Only an explicit `false` also forbids one that is quicker than `pg_rewind`")
                     .byDefault(false)),
     USE_UNIX_SOCKET(
             key("postgresql.use_unix_socket", Form.BOOLEAN)

@@ -22,6 +22,8 @@ import java.util.TreeMap;
  *     preferred then. A leader has it only if its pages are damaged
  * @param noReaders why its standby gets no readers; empty for Patroni members
  * @param divergedWal a sentence for each piece of diverged WAL that it keeps
+ * @param walOrigin which leader wrote the WAL that it has received. A primary keeps the value from
+ *     before its promotion. Empty if that isn't known
  */
 @RecordBuilder
 public record Member(
@@ -35,7 +37,8 @@ public record Member(
         Optional<Site> site,
         Optional<String> unfit,
         Optional<NoReaders> noReaders,
-        List<String> divergedWal)
+        List<String> divergedWal,
+        Optional<Lineage> walOrigin)
         implements MemberBuilder.With {
 
     public Member {
@@ -61,7 +64,8 @@ public record Member(
                 Optional.empty(),
                 Optional.empty(),
                 Optional.empty(),
-                List.of());
+                List.of(),
+                Optional.empty());
     }
 
     /**

@@ -2,6 +2,7 @@ package io.kumki.dcs.json;
 
 import io.kumki.dcs.cluster.ApiToken;
 import io.kumki.dcs.cluster.GuardStatus;
+import io.kumki.dcs.cluster.Lineage;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.Member.Addresses;
 import io.kumki.dcs.cluster.Member.Status;
@@ -85,6 +86,11 @@ public final class MemberJson {
         if (!member.divergedWal().isEmpty()) {
             fields.put("diverged_wal", member.divergedWal());
         }
+        member.walOrigin()
+                .ifPresent(origin -> {
+                    fields.put("wal_writer", origin.leader().value());
+                    fields.put("wal_writer_timeline", origin.timeline());
+                });
         return fields;
     }
 
@@ -129,11 +135,20 @@ public final class MemberJson {
                             fields.site("site"),
                             fields.text("unfit"),
                             fields.text(NoReaders.FIELD).flatMap(NoReaders::parse),
-                            texts(fields, "diverged_wal"));
+                            texts(fields, "diverged_wal"),
+                            walOrigin(fields));
             return new Parsed<>(member, fields.problems());
         } catch (IllegalArgumentException notJson) {
             return Parsed.poor(nameOnly, notJson.getMessage() + ": " + JsonFields.quoted(text));
         }
+    }
+
+    private static Optional<Lineage> walOrigin(JsonFields fields) {
+        long timeline = fields.integer("wal_writer_timeline").orElse(0);
+        return fields.text("wal_writer")
+                .filter(name -> timeline > 0 && timeline <= Integer.MAX_VALUE)
+                .filter(name -> !name.isBlank() && !name.contains("/"))
+                .map(name -> new Lineage(new MemberName(name), (int) timeline));
     }
 
     private static List<String> texts(JsonFields fields, String name) {

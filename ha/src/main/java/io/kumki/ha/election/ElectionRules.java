@@ -21,6 +21,7 @@ import io.kumki.ha.model.Operation;
 import io.kumki.ha.model.Rule;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.StandbyTarget;
+import io.kumki.ha.standby.NewLeaderRules;
 import java.util.List;
 import java.util.Optional;
 
@@ -67,8 +68,15 @@ public final class ElectionRules {
             case null -> no(s, "election.server-silent", "the local server didn't answer");
             case LocalServer.Answer.Primary primary -> PrimaryElection.decide(s, primary);
             case LocalServer.Answer.Standby _ ->
-                    FinalVotes.whileWaiting(s, followsRemoteMeanwhile(s, standby(s)));
+                    FinalVotes.whileWaiting(
+                            s, followsRemoteMeanwhile(s, leavesLostLeader(s, standby(s))));
         };
+    }
+
+    private static Decision leavesLostLeader(Situation s, Decision decision) {
+        return decision.actions().isEmpty()
+                ? NewLeaderRules.inElection(s).orElse(decision)
+                : decision;
     }
 
     /** A member that can't lead a standby cluster may only lack WAL that the remote has. */

@@ -42,6 +42,14 @@ final class WalFetch {
 
     private static final Duration AGAIN = Duration.ofMillis(25);
 
+    /** About what a standby replays within {@link #PATIENCE}. */
+    private static final long REPLAYED_SOON_BYTES = 128L << 20;
+
+    /** A stream may end with a page, in the middle of a record that is then never replayed. */
+    private static final int PAGE_BYTES = 8192;
+
+    private static final int USUAL_RECORD_BYTES = 4 * PAGE_BYTES;
+
     private WalFetch() {}
 
     /** The fetch after this turn's observation. It ends with the election. */
@@ -77,15 +85,19 @@ final class WalFetch {
     }
 
     /**
-     * In strict mode, a standby that is left ahead could confirm no commit until its rewind, which
-     * needs a checkpoint.
+     * A standby that is left ahead confirms no commit until its rewind. In strict mode, all commits
+     * would wait for that.
      */
     private static Optional<Decision> awaitsReplay(Situation s) {
-        if (!s.settings().synchronousModeStrict()
-                || Election.vacantFor(s).compareTo(PATIENCE) >= 0) {
+        if (!SyncKey.syncActive(s) || Election.vacantFor(s).compareTo(PATIENCE) >= 0) {
             return Optional.empty();
         }
-        return source(s, other -> other.position().compareTo(s.position()) > 0)
+        return source(
+                        s,
+                        other ->
+                                other.position().compareTo(s.position()) > 0
+                                        && (s.settings().synchronousModeStrict()
+                                                || replaysSoon(other)))
                 .map(source ->
                         Election.no(
                                         s,
@@ -93,6 +105,13 @@ final class WalFetch {
                                         source.name()
                                                 + " has more WAL, and can send it once it has replayed it")
                                 .after(AGAIN));
+    }
+
+    private static boolean replaysSoon(PeerAnswer.Reached other) {
+        long backlog = other.position().bytesBeyond(other.replayedLsn());
+        boolean endsWithinRecord =
+                other.position().bytes() % PAGE_BYTES == 0 && backlog <= USUAL_RECORD_BYTES;
+        return backlog <= REPLAYED_SOON_BYTES && !endsWithinRecord;
     }
 
     static Optional<Decision> continues(Situation s) {

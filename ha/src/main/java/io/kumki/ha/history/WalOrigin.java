@@ -1,12 +1,12 @@
 package io.kumki.ha.history;
 
 import io.kumki.dcs.cluster.HostSpelling;
+import io.kumki.dcs.cluster.Lineage;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.MemberName;
 import io.kumki.dcs.cluster.ServerRole;
 import io.kumki.dcs.cluster.SyncState;
 import io.kumki.ha.keys.OtherMembers;
-import io.kumki.ha.model.Lineage;
 import io.kumki.ha.model.LocalServer;
 import io.kumki.ha.model.Memory;
 import io.kumki.ha.model.Situation;
@@ -51,6 +51,26 @@ public final class WalOrigin {
         return contradicts && !Comparison.fits(s) ? known : Optional.of(now);
     }
 
+    /** What this member publishes as {@link Member#walOrigin}. */
+    public static Optional<Lineage> received(Situation s, Optional<Lineage> lineage) {
+        if (s.server().standby()) {
+            return lineage.filter(
+                    line -> line.timeline() == s.timeline() && !line.leader().equals(s.me()));
+        }
+        return s.memory().history().received().filter(_ -> s.server().running());
+    }
+
+    /**
+     * Whether the same leader wrote the WAL of this standby and of that member, on this standby's
+     * timeline. Then one WAL is a prefix of the other, and PostgreSQL itself refuses to stream if
+     * this one passes the fork.
+     */
+    public static boolean isSharedWith(Situation s, Member other) {
+        return s.server().standby()
+                && other.walOrigin().isPresent()
+                && other.walOrigin().equals(s.memory().history().received());
+    }
+
     /** In a cascade, an upstream that doesn't stream itself may have a former leader's WAL. */
     private static boolean receivesFromLeader(Situation s) {
         return s.surelyFollowsTarget()
@@ -72,10 +92,17 @@ public final class WalOrigin {
         boolean another =
                 sender.filter(from -> !from.equals(leader))
                         .filter(from -> !s.self().tags().replicatefrom().equals(Optional.of(from)))
+                        .filter(from -> !passesOn(s, from, before))
                         .isPresent();
         return another && timeline > FIRST && s.timeline() == timeline
                 ? new Lineage(s.me(), timeline)
                 : before;
+    }
+
+    /** Around an election, standbys stream the former leader's WAL from each other. */
+    private static boolean passesOn(Situation s, MemberName sender, Lineage line) {
+        return !s.etcdSilent()
+                && s.cluster().member(sender).flatMap(Member::walOrigin).equals(Optional.of(line));
     }
 
     /** The member that a stream comes from, if its address is one of theirs. */

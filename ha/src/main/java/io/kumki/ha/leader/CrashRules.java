@@ -70,7 +70,13 @@ public final class CrashRules {
      */
     static Optional<Decision> handsOverWhileUp(Situation s) {
         Crashes crashes = s.memory().leader().crashes();
-        Optional<String> loop = CrashLoop.loop(s);
+        // crashes from before the promotion are no reason to stop a server that has run well since
+        Optional<String> loop =
+                CrashLoop.loop(s)
+                        .filter(_ ->
+                                s.memory().leader().promotedNanos().stream()
+                                        .allMatch(promoted ->
+                                                crashes.atNanos().getLast() - promoted > 0));
         Optional<String> stall =
                 Stalls.of(s).filter(found -> Stalls.isOverdue(s, found)).map(Stall::described);
         Optional<String> trouble = crashes.handOverTried() ? stall : loop.or(() -> stall);

@@ -188,6 +188,11 @@ public final class PromotionRules {
     private static Decision promotes(Situation s) {
         FailoverRequest request = s.cluster().failover();
         List<Action> actions = new ArrayList<>(SyncTakeover.steps(s));
+        if (Requests.askedToStepDown(s).isEmpty()
+                && CleanRelease.leader(s).isEmpty()
+                && s.self().rejoin().canRewind()) {
+            actions.addFirst(new Action.PauseWalRecycling());
+        }
         CleanRelease.removal(s).ifPresent(actions::addFirst);
         if (s.server().health().damagedWal().isPresent()) {
             actions.add(new Action.AcceptDamagedWal());

@@ -185,7 +185,8 @@ public final class Published {
                 s.self().site(),
                 unfit(s),
                 Readers.refusal(s),
-                s.server().health().divergedWal());
+                s.server().health().divergedWal(),
+                s.memory().history().received());
     }
 
     /** A leader reports only damaged pages, because they matter to each copy of its data. */

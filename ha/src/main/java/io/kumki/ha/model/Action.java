@@ -156,6 +156,13 @@ public sealed interface Action {
     /** The next promotion goes ahead although the WAL is damaged. */
     record AcceptDamagedWal() implements Action {}
 
+    /**
+     * The first checkpoint after the next promotion removes old WAL files instead of recycling
+     * them, because pg_rewind would copy them all. The next {@link SetSyncNames} puts that into
+     * force.
+     */
+    record PauseWalRecycling() implements Action {}
+
     /** Resumes a standby's paused replay. */
     record ResumeReplay() implements Action {}
 

@@ -13,6 +13,10 @@ public enum ClonePurpose {
     REPLACE_LAST_STANDBY,
     /** The same while another standby streams. */
     REPLACE,
+    /**
+     * The data could be rewound, but that would take longer. It stays until the copy is complete.
+     */
+    INSTEAD_OF_REWIND,
     /** An operator asked for it. */
     REINITIALIZE,
     /** The same while another standby has no data and none streams: the old data must stay. */
@@ -29,6 +33,8 @@ public enum ClonePurpose {
 
     /** Whether the old data may be removed before the copy, where there is no room for both. */
     public boolean oldMayGoFirst() {
-        return this != REPLACE_LAST_STANDBY && this != REINITIALIZE_LAST_STANDBY;
+        return this != REPLACE_LAST_STANDBY
+                && this != INSTEAD_OF_REWIND
+                && this != REINITIALIZE_LAST_STANDBY;
     }
 }

@@ -13,6 +13,7 @@ import java.util.OptionalLong;
  * @param stepDown a planned hand-over by this leader
  * @param crashedSinceNanos when this leader's server failed or stopped answering
  * @param downSeenNanos when the server was last seen stopped, starting or under an operation
+ * @param promotedNanos when this agent's last promotion ended
  * @param stoppedBecause why this leader has stopped its server by force, in order to hand over
  * @param startLimit how long this holder's server may take to start after a restart that asked for
  *     it; empty: {@code primary_start_timeout}
@@ -34,6 +35,7 @@ public record LeaderMemory(
         Optional<StepDown> stepDown,
         OptionalLong crashedSinceNanos,
         OptionalLong downSeenNanos,
+        OptionalLong promotedNanos,
         Optional<String> stoppedBecause,
         Optional<Duration> startLimit,
         Crashes crashes,
@@ -51,6 +53,7 @@ public record LeaderMemory(
     static final LeaderMemory FRESH =
             new LeaderMemory(
                     Optional.empty(),
+                    OptionalLong.empty(),
                     OptionalLong.empty(),
                     OptionalLong.empty(),
                     Optional.empty(),

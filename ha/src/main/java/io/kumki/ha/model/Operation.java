@@ -37,6 +37,7 @@ public sealed interface Operation {
             case Follow _ -> "follow";
             case CopySlots _ -> "copy logical slots";
             case Assess _ -> "divergence check";
+            case WeighCopy _ -> "estimate of the rejoin";
             case Rewind _ -> "pg_rewind";
             case SingleUserRecovery _ -> "single-user crash recovery";
         };
@@ -165,6 +166,9 @@ public sealed interface Operation {
     }
 
     record Assess(Upstream leader, int leaderTimeline) implements Operation {}
+
+    /** Finds out whether a base backup is safe here, and quicker than a rewind. Changes nothing. */
+    record WeighCopy(Upstream leader, int leaderTimeline) implements Operation {}
 
     record Rewind(Upstream leader) implements Operation {}
 

@@ -19,12 +19,16 @@ public sealed interface OperationOutcome {
     /** {@link Operation.Assess} only. */
     record Assessed(Divergence divergence) implements OperationOutcome {}
 
+    /** {@link Operation.WeighCopy} only. */
+    record Weighed(boolean copies, String reason) implements OperationOutcome {}
+
     default String text() {
         return switch (this) {
             case Done(String detail) -> detail.isEmpty() ? "done" : "done: " + detail;
             case Failed(String reason) -> "failed: " + reason;
             case Cancelled() -> "cancelled";
             case Postponed(String reason) -> "postponed: " + reason;
+            case Weighed(boolean _, String reason) -> "done: " + reason;
             case StillStarting() -> "still starting";
             case Assessed(Divergence divergence) -> "done: " + divergence.text();
         };

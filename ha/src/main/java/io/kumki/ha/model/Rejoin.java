@@ -25,6 +25,8 @@ import java.util.OptionalLong;
  * @param replayedLast the replay position of the last observation
  * @param timelineLast the timeline of the last observation; 0 if unknown
  * @param failedAtNanos when the last start failed
+ * @param weighedWith the leader and timeline for which a copy was weighed against a rewind
+ * @param copyIsQuicker the result of that, until the copy has been tried
  */
 @RecordBuilder
 public record Rejoin(
@@ -42,7 +44,9 @@ public record Rejoin(
         OptionalLong stalledSinceNanos,
         Lsn replayedLast,
         int timelineLast,
-        OptionalLong failedAtNanos)
+        OptionalLong failedAtNanos,
+        Optional<VerdictLeader> weighedWith,
+        boolean copyIsQuicker)
         implements RejoinBuilder.With {
 
     public static final Rejoin FRESH =
@@ -61,7 +65,9 @@ public record Rejoin(
                     OptionalLong.empty(),
                     Lsn.ZERO,
                     0,
-                    OptionalLong.empty());
+                    OptionalLong.empty(),
+                    Optional.empty(),
+                    false);
 
     /**
      * @param remote of a standby cluster, {@code HOST:PORT}; else empty
@@ -112,6 +118,7 @@ public record Rejoin(
                 .withFailedStarts(failures == 0 ? 0 : failedStarts)
                 .withSingleUserTried(false)
                 .withCloneFailures(failures)
+                .withCopyIsQuicker(false)
                 .withRestartTried(false)
                 .withRetryAtNanos(retryAt)
                 .withStalledSinceNanos(OptionalLong.empty());
@@ -119,6 +126,7 @@ public record Rejoin(
 
     public Rejoin withStart(int failures, OptionalLong retryAt) {
         return withRewound(failures == 0 ? false : rewound)
+                .withCopyIsQuicker(false)
                 .withSingleUserTried(failures == 0 ? false : singleUserTried)
                 .withFailedStarts(failures)
                 .withRetryAtNanos(retryAt);

@@ -262,6 +262,7 @@ public record Situation(
                     Operation.CopySlots _,
                     Operation.KeepTimeline _,
                     Operation.Assess _,
+                    Operation.WeighCopy _,
                     Operation.Rewind _,
                     Operation.SingleUserRecovery() ->
                     false;

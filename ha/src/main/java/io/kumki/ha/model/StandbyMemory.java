@@ -14,6 +14,7 @@ import java.util.OptionalLong;
  * @param announcedSinceNanos when this member began to announce a new base backup
  * @param awaitedSinceNanos when a procedure began to wait for this standby's replay
  * @param readers what decides whether this standby gets readers
+ * @param detached whether it has tried to leave a former leader, and has followed no other since
  */
 @RecordBuilder
 public record StandbyMemory(
@@ -23,7 +24,8 @@ public record StandbyMemory(
         OptionalLong announcedSinceNanos,
         OptionalLong awaitedSinceNanos,
         FastFailoverMemory fastFailover,
-        ReaderMemory readers)
+        ReaderMemory readers,
+        boolean detached)
         implements StandbyMemoryBuilder.With {
 
     static final StandbyMemory FRESH =
@@ -34,7 +36,8 @@ public record StandbyMemory(
                     OptionalLong.empty(),
                     OptionalLong.empty(),
                     FastFailoverMemory.FRESH,
-                    ReaderMemory.FRESH);
+                    ReaderMemory.FRESH,
+                    false);
 
     /** Until then this standby streams from the leader instead of its {@code replicatefrom}. */
     public record Avoided(MemberName member, long untilNanos) {}

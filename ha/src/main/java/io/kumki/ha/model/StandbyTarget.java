@@ -37,8 +37,17 @@ public record StandbyTarget(
          */
         LAST,
         /** The last upstream, under an {@code application_name} that no commit waits for. */
-        LAST_WITHOUT_CONFIRMING
+        LAST_WITHOUT_CONFIRMING,
+        /**
+         * The last upstream, with a slot that doesn't exist. Without any upstream, a restarted
+         * standby would have no vote.
+         */
+        LAST_WITHOUT_STREAMING
     }
+
+    /** For a standby that must get no more WAL from a former leader; see {@code NewLeaderRules}. */
+    public static final StandbyTarget DETACHED =
+            new StandbyTarget(Source.LAST_WITHOUT_STREAMING, Optional.empty(), Optional.empty());
 
     /** For a voter in a quorum election; see {@code FinalVotes}. */
     public static final StandbyTarget WITHOUT_CONFIRMING =
@@ -69,7 +78,9 @@ public record StandbyTarget(
     public String described() {
         return upstream.map(Upstream::toString)
                 .orElse(
-                        source == Source.LAST || source == Source.LAST_WITHOUT_CONFIRMING
+                        source == Source.LAST
+                                        || source == Source.LAST_WITHOUT_CONFIRMING
+                                        || source == Source.LAST_WITHOUT_STREAMING
                                 ? "the last upstream"
                                 : "the archive");
     }

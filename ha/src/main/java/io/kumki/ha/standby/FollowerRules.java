@@ -70,8 +70,7 @@ public final class FollowerRules {
                     .after(s.untilRetry());
         }
         if (!s.followsTarget()) {
-            return waitsForPromotion(s, target)
-                    .or(() -> RejoinRules.comparesFirst(s))
+            return NewLeaderRules.beforeFollowing(s, target)
                     .orElseGet(() ->
                             Decision.of(
                                     "follower.changes-upstream",
@@ -99,17 +98,6 @@ public final class FollowerRules {
                                     s.memory()));
         }
         return leavesUpstream(s, target).orElseGet(() -> RejoinRules.stalled(s));
-    }
-
-    /**
-     * A new stream overwrites the current segment from its start. So the leader must first have
-     * shown that its WAL isn't damaged, because this standby may have the last good copy.
-     */
-    private static Optional<Decision> waitsForPromotion(Situation s, StandbyTarget target) {
-        boolean toLeader = target.upstream().flatMap(Upstream::member).equals(s.cluster().leader());
-        return toLeader && s.leaderAwaitsPromotion() && !s.followsRemote()
-                ? RejoinRules.waitsForLeader(s, target.upstream())
-                : Optional.empty();
     }
 
     /** A rewind wouldn't help on a foreign timeline, because the server would replay it again. */

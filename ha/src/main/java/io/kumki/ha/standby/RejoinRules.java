@@ -79,7 +79,10 @@ public final class RejoinRules {
                         || !WalOrigin.doubtful(s, newest) && !WalOrigin.unknown(s, newest);
         StandbyTarget safeTarget = fitsLeader ? target : Following.noUpstream(s);
         if (repaired) { // maybe for a leader that isn't one any more
-            return start(s, safeTarget, "its data directory was rewound or copied");
+            return comparesRewound(s, control)
+                    .filter(_ -> !fitsLeader)
+                    .orElseGet(
+                            () -> start(s, safeTarget, "its data directory was rewound or copied"));
         }
         if (ordinary
                 && rejoin.failedStarts() > 0
@@ -120,6 +123,25 @@ public final class RejoinRules {
                             .or(() -> Repair.rewindOrClone(s, leader.orElseThrow(), why))
                             .orElseGet(() -> withoutRepair(s, target, why, unnoticed));
         };
+    }
+
+    /**
+     * A rewound server can't finish its start without a stream, which it gets only after a
+     * comparison.
+     */
+    private static Optional<Decision> comparesRewound(Situation s, ControlData control) {
+        if (control.state() != LocalServer.ClusterState.IN_ARCHIVE_RECOVERY
+                || Comparison.verdict(s).isPresent()) {
+            return Optional.empty();
+        }
+        Optional<Upstream> leader = Following.reference(s);
+        return waitsForLeader(s, leader)
+                .or(() ->
+                        Optional.of(
+                                assess(
+                                        s,
+                                        leader.orElseThrow(),
+                                        "it was rewound to another leader")));
     }
 
     /** A match expires, because the former upstream may have sent more WAL after the comparison. */
@@ -252,7 +274,11 @@ public final class RejoinRules {
                                 + " before it is compared");
         return s.memory().rejoin().singleUserTried()
                 ? Repair.clone(s, "its crash recovery failed").orElse(recover)
-                : recover;
+                : Following.reference(s)
+                        .flatMap(leader ->
+                                Repair.copiesIfQuicker(
+                                        s, leader, "the former primary wasn't shut down cleanly"))
+                        .orElse(recover);
     }
 
     /** Recovers a crashed standby, because pg_rewind requires a clean shutdown. */
@@ -298,7 +324,13 @@ public final class RejoinRules {
         // a leader that restarts publishes no timeline, and can't be compared with
         int leaders = Comparison.leaderTimeline(s);
         boolean timelineDiffers = leaders != 0 && s.timeline() != 0 && s.timeline() != leaders;
-        boolean due = timelineDiffers || stalled.compareTo(STALL_BEFORE_CHECK) > 0;
+        boolean connects =
+                stalled.compareTo(SLOWLY) < 0
+                        && s.cluster()
+                                .leaderMember()
+                                .filter(member -> WalOrigin.isSharedWith(s, member))
+                                .isPresent();
+        boolean due = timelineDiffers && !connects || stalled.compareTo(STALL_BEFORE_CHECK) > 0;
         if (verdict.isEmpty() || verdict.get() instanceof Divergence.Unknown) {
             return due && Comparison.mayCompare(s)
                     ? assess(s, leader.orElseThrow(), found)

@@ -3,6 +3,7 @@ package io.kumki.ha.standby;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Leadership;
+import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.ha.history.Comparison;
 import io.kumki.ha.history.StandbyClusterData;
@@ -11,7 +12,9 @@ import io.kumki.ha.model.Action;
 import io.kumki.ha.model.ClonePurpose;
 import io.kumki.ha.model.Decision;
 import io.kumki.ha.model.Divergence;
+import io.kumki.ha.model.LocalServer.ControlData;
 import io.kumki.ha.model.Operation;
+import io.kumki.ha.model.Rejoin;
 import io.kumki.ha.model.Self;
 import io.kumki.ha.model.Situation;
 import io.kumki.ha.model.Upstream;
@@ -31,6 +34,9 @@ public final class Repair {
 
     /** Each rewind stops a server that an operator may be reading from. */
     private static final Duration LONGEST_REWIND_PAUSE = Duration.ofMinutes(5);
+
+    /** With less WAL since the local checkpoint, a rewind takes only seconds. */
+    private static final long MUCH_WAL_BYTES = 128L << 20;
 
     private Repair() {}
 
@@ -82,6 +88,10 @@ public final class Repair {
                     Decision.of("rejoin.waits-to-retry", why, s.memory()).after(s.untilRetry()));
         }
         if (rewindIsNext(s)) {
+            Optional<Decision> copy = copiesIfQuicker(s, leader, why);
+            if (copy.isPresent()) {
+                return copy;
+            }
             boolean checkpointDue =
                     s.cluster()
                             .leaderMember()
@@ -102,6 +112,62 @@ public final class Repair {
         }
         return clone(
                 s, why + (failures > 0 ? "; pg_rewind didn't help" : "; pg_rewind can't be used"));
+    }
+
+    /**
+     * A base backup in place of the first rewind, and of the crash recovery before it. It discards
+     * the same commits as the rewind. Empty if the rewind is next, which is also so after a copy
+     * that failed.
+     */
+    static Optional<Decision> copiesIfQuicker(Situation s, Upstream leader, String why) {
+        Rejoin rejoin = s.memory().rejoin();
+        Optional<Member> source =
+                s.cluster().leaderMember().filter(member -> member.unfit().isEmpty());
+        boolean possible =
+                source.isPresent()
+                        && rewindIsNext(s)
+                        && rejoin.rewindFailures() == 0
+                        && rejoin.cloneFailures() == 0
+                        && !s.followsRemote()
+                        && !s.paused()
+                        && !SyncLeaveRules.named(s)
+                        && Comparison.leaderTimeline(s) > 0
+                        && kept(s, why).isEmpty();
+        if (!possible) {
+            return Optional.empty();
+        }
+        int timeline = Comparison.leaderTimeline(s);
+        if (!rejoin.weighedWith()
+                .equals(Optional.of(new Rejoin.VerdictLeader(leader.member(), timeline)))) {
+            return Optional.of(
+                            Decision.of(
+                                    "rejoin.weighs-copy",
+                                    why
+                                            + "; checking whether a base backup is quicker than pg_rewind",
+                                    s.memory(),
+                                    new Action.Start(new Operation.WeighCopy(leader, timeline))))
+                    .filter(_ -> walToReplay(s, source.get()) >= MUCH_WAL_BYTES);
+        }
+        return Optional.of(
+                        Decision.of(
+                                "rejoin.copies-instead-of-rewind",
+                                RejoinStep.CLONE.because(
+                                        why + "; a base backup is quicker than pg_rewind"),
+                                WalOrigin.copies(s, s.memory(), Optional.of(leader)),
+                                new Action.Start(
+                                        new Operation.Clone(
+                                                Optional.of(leader),
+                                                CloneSources.follows(s),
+                                                true,
+                                                ClonePurpose.INSTEAD_OF_REWIND))))
+                .filter(_ -> rejoin.copyIsQuicker());
+    }
+
+    private static long walToReplay(Situation s, Member leader) {
+        Lsn checkpoint = s.server().control().map(ControlData::checkpointLsn).orElse(Lsn.ZERO);
+        return Math.max(
+                s.server().health().redoBytes(),
+                leader.wal().location().orElse(checkpoint).bytesBeyond(checkpoint));
     }
 
     /** Keeps local data that may be the last copy of something, instead of rejoining. */

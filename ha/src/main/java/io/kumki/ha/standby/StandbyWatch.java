@@ -60,6 +60,7 @@ public final class StandbyWatch {
     public static StandbyMemory observe(Situation s) {
         return s.memory()
                 .standby()
+                .withDetached(s.memory().standby().detached() && s.server().running())
                 .withStandstill(StandstillCheck.look(s))
                 .withRejoin(rejoin(s, Comparison.withoutStalePause(s, s.memory().rejoin())));
     }

@@ -1,5 +1,6 @@
 package io.kumki.ha.sync;
 
+import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ServerState;
@@ -15,6 +16,9 @@ import java.util.List;
  * <p>Commits begin to wait for standbys only after the checkpointer has read the setting, and it
  * reads none during a requested checkpoint. So the request waits for a standby that is on its way.
  * It doesn't wait long, because a member may need the rewind before it can stream.
+ *
+ * <p>A large checkpoint slows the clients. So it is left to PostgreSQL's own pace while no member
+ * needs it.
  */
 public final class PromotionCheckpoint {
 
@@ -23,6 +27,9 @@ public final class PromotionCheckpoint {
 
     /** A WAL receiver tries every 5 s. */
     private static final Duration FOR_RUNNING = Duration.ofSeconds(10);
+
+    /** With less WAL since the last checkpoint, clients hardly notice the next one. */
+    private static final long LARGE_BYTES = 64L << 20;
 
     private PromotionCheckpoint() {}
 
@@ -33,13 +40,51 @@ public final class PromotionCheckpoint {
                 && s.memory().leader().checkpointedTimeline() != s.timeline();
     }
 
-    /** Whether the protection of commits comes first. */
+    /** Whether the clients and the protection of their commits come first. */
     public static boolean waits(Situation s, Answer.Primary primary) {
         boolean written =
                 s.server()
                         .control()
                         .filter(control -> control.timeline() == primary.timeline())
                         .isPresent();
+        List<Member> others =
+                s.cluster().members().values().stream()
+                        .filter(member -> !member.name().equals(s.me()))
+                        .filter(member -> !s.machines().silent().contains(member.name()))
+                        .toList();
+        return !written
+                && (mayWithdraw(s, primary)
+                        || mayAddStandby(s, primary, others)
+                        || isLargeAndUnneeded(s, others));
+    }
+
+    /**
+     * Commits would wait for a {@link FirstStandby} that doesn't connect until the checkpoint ends.
+     */
+    private static boolean mayWithdraw(Situation s, Answer.Primary primary) {
+        SyncDemand demand = SyncStandbys.inForce(s, primary);
+        if (!FirstStandby.promotedWithin(s, FOR_RUNNING)
+                || s.settings().synchronousModeStrict()
+                || s.synchronousMode() == SynchronousMode.OFF) {
+            return false;
+        }
+        return demand.active()
+                ? s.cluster().members().values().stream()
+                        .noneMatch(member ->
+                                demand.names(member.name())
+                                        && SyncStandbys.isConnected(s, member, primary))
+                : primary.info().sync().commitsWait();
+    }
+
+    private static boolean isLargeAndUnneeded(Situation s, List<Member> others) {
+        boolean early = FirstStandby.promotedWithin(s, FOR_RUNNING);
+        return s.server().health().redoBytes() >= LARGE_BYTES
+                && others.stream()
+                        .allMatch(
+                                member -> member.status().running() && (early || member.streams()));
+    }
+
+    private static boolean mayAddStandby(Situation s, Answer.Primary primary, List<Member> others) {
         boolean known =
                 s.memory()
                         .sync()
@@ -47,14 +92,9 @@ public final class PromotionCheckpoint {
                         .proof()
                         .filter(SyncProof::checkpointerKnows)
                         .isPresent();
-        if (written || known || !SyncPlan.awaitsSuccessor(s, primary)) {
+        if (known || !SyncPlan.awaitsSuccessor(s, primary)) {
             return false;
         }
-        List<Member> others =
-                s.cluster().members().values().stream()
-                        .filter(member -> !member.name().equals(s.me()))
-                        .filter(member -> !s.machines().silent().contains(member.name()))
-                        .toList();
         List<Member> up =
                 others.stream()
                         .filter(member ->

@@ -112,7 +112,10 @@ public final class SyncPlan {
         SyncSteps.Key current =
                 SyncSteps.Key.of(stored.syncQuorum(), SyncDemand.texts(stored.standbys()));
         if (SyncSteps.backs(inForce, current) && awaitsReturn(s, primary, inForce)) {
-            return new Next(memory, Optional.empty(), Optional.of(AGAIN));
+            return new Next(
+                    memory,
+                    Optional.empty(),
+                    Optional.of(FirstStandby.isAwaited(s) ? QUICKLY : AGAIN));
         }
         boolean inFlight = memory.sync().progress().unanswered().isPresent();
         SyncDemand chosen = SyncChoice.wanted(s, primary);
@@ -151,7 +154,8 @@ public final class SyncPlan {
                     new Next(
                             memory,
                             asWritten(primary, primary.info().sync().inForce()),
-                            Optional.of(newBaseline ? QUICKLY : AGAIN));
+                            Optional.of(
+                                    newBaseline || FirstStandby.isAwaited(s) ? QUICKLY : AGAIN));
             case SyncSteps.Step.Done() ->
                     new Next(
                             memory,
@@ -177,9 +181,14 @@ public final class SyncPlan {
                 .anyMatch(down -> s.since(down).compareTo(RETURN) < 0);
     }
 
-    /** Whether a restart of the primary has disconnected a healthy synchronous standby. */
+    /**
+     * Whether a healthy synchronous standby is about to connect, after a restart of the primary or
+     * its promotion.
+     */
     private static boolean awaitsReturn(Situation s, Answer.Primary primary, SyncDemand inForce) {
-        return justCameUp(s)
+        boolean promoted =
+                s.cluster().sync().standbys().isEmpty() && FirstStandby.promotedWithin(s, RETURN);
+        return (promoted ? FirstStandby.isAwaited(s) : justCameUp(s))
                 && !inForce.wildcard()
                 && s.cluster().members().values().stream()
                         .filter(member -> inForce.names(member.name()))
@@ -334,16 +343,18 @@ public final class SyncPlan {
     public static Optional<String> namesBeforePromotion(Situation s) {
         return switch (s.synchronousMode()) {
             case OFF -> Optional.empty();
-            case ON -> Optional.of(withoutStandbys(s, SyncDemand.Kind.FIRST));
-            case QUORUM -> Optional.of(withoutStandbys(s, SyncDemand.Kind.ANY));
+            case ON -> Optional.of(firstNames(s, SyncDemand.Kind.FIRST));
+            case QUORUM -> Optional.of(firstNames(s, SyncDemand.Kind.ANY));
         };
     }
 
-    private static String withoutStandbys(Situation s, SyncDemand.Kind kind) {
+    private static String firstNames(Situation s, SyncDemand.Kind kind) {
         return SyncStandbys.setting(
                 s,
                 s.settings().synchronousModeStrict()
                         ? SyncDemand.anyStandby(kind)
-                        : SyncDemand.NOBODY);
+                        : FirstStandby.of(s)
+                                .map(first -> SyncDemand.of(kind, 1, List.of(first.name().value())))
+                                .orElse(SyncDemand.NOBODY));
     }
 }

@@ -72,6 +72,14 @@ public final class WalFetchRows {
                 row(
                         "it hasn't replayed its WAL, which may be damaged",
                         candidate().heard("n3", other(1001).withReplayedLsn(new Lsn(999))),
+                        "election.waits-for-wal"),
+                row(
+                        "its replay would take too long",
+                        candidate().heard("n3", other(1L << 30).withReplayedLsn(new Lsn(999))),
+                        WINS),
+                row(
+                        "its WAL ends in the middle of a record",
+                        candidate().heard("n3", other(8192).withReplayedLsn(new Lsn(1000))),
                         WINS),
                 row(
                         "strict mode waits for that replay",

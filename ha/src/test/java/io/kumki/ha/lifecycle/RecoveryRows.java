@@ -241,6 +241,18 @@ public final class RecoveryRows {
                         leader().crashes(3, ofSeconds(1)).heard("n2", better),
                         "crashes.stops-primary"),
                 row(
+                        "the last crash came after its promotion",
+                        leader().crashes(3, ofSeconds(1))
+                                .promoted(ofSeconds(14))
+                                .heard("n2", better),
+                        "crashes.stops-primary"),
+                row(
+                        "all crashes came before its promotion",
+                        leader().crashes(3, ofSeconds(20))
+                                .promoted(ofSeconds(14))
+                                .heard("n2", better),
+                        "leader.holds-lock"),
+                row(
                         "no member better: goes on",
                         leader().crashes(3, ofSeconds(1)).heard("n2", asBad),
                         "leader.holds-lock"),

@@ -92,7 +92,7 @@ public final class FollowerRows {
                         "rejoin.waits-to-compare"),
                 row(
                         "streamed this timeline from another primary than the leader",
-                        standby().followsAnother().wrote("n3", 2),
+                        standby().followsAnother().wrote("n3", 2).detached(),
                         "rejoin.compares-logs"),
                 row(
                         "streamed an older timeline from another primary",
@@ -127,6 +127,7 @@ public final class FollowerRows {
                         standby()
                                 .followsAnother()
                                 .wrote("n3", 2)
+                                .detached()
                                 .verdict(new Divergence.Unknown("no pg_hba entry", 9, true)),
                         "rejoin.compares-logs"),
                 row(

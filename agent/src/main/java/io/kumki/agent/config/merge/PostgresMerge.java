@@ -165,7 +165,13 @@ final class PostgresMerge {
                         PostgresKey.USE_PG_REWIND.flag(merged),
                         RewindOptions.of(PostgresKey.REWIND.get(merged)).arguments(),
                         PostgresKey.REMOVE_DATA_DIRECTORY_ON_REWIND_FAILURE.flag(merged),
-                        PostgresKey.REMOVE_DATA_DIRECTORY_ON_DIVERGED_TIMELINES.flag(merged)),
+                        PostgresKey.REMOVE_DATA_DIRECTORY_ON_DIVERGED_TIMELINES.flag(merged),
+                        // only an explicit "false" forbids it
+                        merged.flag(
+                                PostgresKey.REMOVE_DATA_DIRECTORY_ON_DIVERGED_TIMELINES
+                                        .setting()
+                                        .name(),
+                                true)),
                 methods,
                 methodOptions(methods),
                 new PostgresConfig.Scripts(

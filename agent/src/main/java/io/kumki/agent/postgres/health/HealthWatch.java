@@ -10,6 +10,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
@@ -27,6 +28,7 @@ public final class HealthWatch {
     private final InstantSource wall;
     private final AtomicReference<Look> last = new AtomicReference<>(Look.NONE);
     private final AtomicReference<String> cluster = new AtomicReference<>("");
+    private final AtomicBoolean ran = new AtomicBoolean();
     private volatile List<String> divergedWal = List.of();
 
     /**
@@ -61,6 +63,9 @@ public final class HealthWatch {
         if (server.answer().isPresent()) {
             crashes.answers(clock.getAsLong());
         }
+        if (server.running()) {
+            ran.set(true);
+        }
         if (server.primary() && archives) {
             archiver.look(installation.walDirectory(), clock.getAsLong());
         } else if (new ArchiveBacklog(installation.dataDir()).exists()) {
@@ -94,6 +99,12 @@ public final class HealthWatch {
      */
     public void startedAnew() {
         last.set(Look.NONE);
+        ran.set(true);
+    }
+
+    /** A stop by force leaves the same files as a crash. */
+    public void stopsServer() {
+        ran.set(false);
     }
 
     /** A failed start leaves the same state: the primary's WAL doesn't end in a clean shutdown. */
@@ -107,6 +118,9 @@ public final class HealthWatch {
                                                         == LocalServer.ClusterState
                                                                 .IN_ARCHIVE_RECOVERY)
                                 .isPresent();
+        // a rewind or a copy leaves such a control file too, although no server has run on it
+        boolean justEnded =
+                server.postmaster() == LocalServer.Postmaster.STOPPED && ran.getAndSet(false);
         if (!died) {
             last.set(Look.NONE);
             return Optional.empty();
@@ -127,7 +141,7 @@ public final class HealthWatch {
                                 : Optional.<Health.Cause>empty())
                         .or(() -> CrashCauseFinder.said(installation.dataDir(), wall.instant()));
         last.set(new Look(OptionalLong.of(now), cause));
-        if (before.atNanos().isEmpty()
+        if (justEnded
                 && server.control().filter(LocalServer.ControlData::standbySignal).isPresent()) {
             crashes.crashed(cause, now);
         }

@@ -11,7 +11,7 @@ final class StandbyCrashes {
 
     private static final Logger LOG = LoggerFactory.getLogger(StandbyCrashes.class);
 
-    /** The agent's own stops by force look like crashes, but don't follow each other. */
+    /** One or two crashes may have a passing cause. */
     private static final int LOOP = 3;
 
     /** A standby that has answered this long after its last crash has recovered. */

@@ -229,7 +229,8 @@ public final class ServerConfiguration {
             if (!reloads.signal(server.get())) {
                 return new OperationResult.Failed("the server can't be signalled to reload");
             }
-            if (changed) {
+            // a promotion has its own callback
+            if (changed && !DataDirectories.standbySignal(installation.dataDir())) {
                 onReload.run();
             }
         }
@@ -271,6 +272,23 @@ public final class ServerConfiguration {
                     .addKeyValue("error", e.getMessage())
                     .log("waiting commits continue only at the standby's next report");
         }
+    }
+
+    /** Doesn't block. */
+    public void pauseWalRecycling() {
+        files.recycleWal(false);
+    }
+
+    /** Returns whether the recycling was paused. */
+    public synchronized boolean resumeWalRecycling() throws IOException {
+        boolean paused = !files.recycleWal(true);
+        Optional<ProcessIdentity> server = process.postmaster();
+        if (paused
+                && server.isPresent()
+                && files.write(installation.parameters(), new Role.Unchanged())) {
+            reloads.signal(server.get());
+        }
+        return paused;
     }
 
     public boolean clientsHeldOff() {

@@ -42,4 +42,13 @@ public record ProgramRun(Ending ending, int exitCode, String stdout, String stde
                 };
         return last.isEmpty() ? how : how + ": " + last.replace('\n', ' ');
     }
+
+    /** Whether it never printed these words. False if a part of its output may be missing. */
+    public boolean surelyLacks(String words) {
+        boolean whole =
+                stdout.length() + stderr.length() < CapturedOutput.LIMIT / 4
+                        && !output().contains(CapturedOutput.LOST);
+        return ending == Ending.NOT_STARTED
+                || whole && !output().isEmpty() && !output().contains(words);
+    }
 }

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
@@ -62,6 +63,7 @@ public final class ConfigFiles {
     private final ServerSetup installation;
     private final ClientGate gate;
     private final ReentrantLock lock = new ReentrantLock();
+    private final AtomicBoolean recyclesWal = new AtomicBoolean(true);
     private @Nullable SyncNames syncNames;
 
     /** The value requested since the agent started. If empty, the configured value applies. */
@@ -108,6 +110,7 @@ public final class ConfigFiles {
             if (role instanceof Role.Standby) {
                 // only a primary uses it, and a promotion sets it again
                 syncNames = null;
+                recyclesWal.set(true);
                 putAccessBack();
                 gate.opened();
             }
@@ -181,6 +184,11 @@ public final class ConfigFiles {
         } finally {
             lock.unlock();
         }
+    }
+
+    /** Applies from the next write, and returns the previous value. Doesn't block. */
+    public boolean recycleWal(boolean recycles) {
+        return recyclesWal.getAndSet(recycles);
     }
 
     /** Whether {@code pg_hba.conf} lets in only the cluster's own roles. */
@@ -287,6 +295,9 @@ public final class ConfigFiles {
         boolean generated = Files.exists(conf) && GeneratedConf.isGenerated(conf);
         carrySyncNames(settings, before, generated && !(role instanceof Role.Standby));
         SortedMap<String, String> defaults = new TreeMap<>(ServerParameters.defaults(installation));
+        if (!recyclesWal.get()) {
+            defaults.put("wal_recycle", "off");
+        }
         // one reload changes both, so the steps that protect commits protect consumers too
         String slots = SyncStandbys.slotsOf(settings.getOrDefault(SYNC_NAMES, ""));
         if (standbySlots() == StandbySlots.ALWAYS) {

@@ -61,6 +61,11 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
     /** Begins the {@code application_name} of a standby that must confirm no commits. */
     private static final String VOTING = "voting/";
 
+    /**
+     * No server has this slot, so none streams. Its name explains the error in PostgreSQL's log.
+     */
+    private static final String MISSING_SLOT = "kumki_waits_for_the_next_leader";
+
     private static final String TIMELINE = "recovery_target_timeline";
 
     private static final Map<String, String> OLD_NAMES = Map.of("trigger_file", TRIGGER);
@@ -81,6 +86,11 @@ public record RecoverySettings(SortedMap<String, String> values, List<String> pa
             SortedMap<String, String> before) {
         if (target.source() == StandbyTarget.Source.LAST_WITHOUT_CONFIRMING && !before.isEmpty()) {
             return withoutConfirming(before, config.memberName());
+        }
+        if (target.source() == StandbyTarget.Source.LAST_WITHOUT_STREAMING && !before.isEmpty()) {
+            SortedMap<String, String> detached = new TreeMap<>(before);
+            detached.put(SLOT, MISSING_SLOT);
+            return new RecoverySettings(detached, List.of());
         }
         SortedMap<String, String> values = new TreeMap<>();
         config.recoveryConf()

@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
+import io.kumki.agent.postgres.rejoin.archive.EarlyArchiving;
 import io.kumki.agent.postgres.rejoin.compare.DivergenceCheck;
 import io.kumki.agent.postgres.rejoin.copy.Clone;
 import io.kumki.agent.postgres.rejoin.rewind.Rewind;
@@ -138,7 +139,7 @@ public final class TestServer implements AutoCloseable {
                 List.of(),
                 recoveryConf,
                 true,
-                new PostgresConfig.Rejoin(true, rewindOptions, false, false),
+                new PostgresConfig.Rejoin(true, rewindOptions, false, false, true),
                 methods,
                 options(),
                 new PostgresConfig.Scripts(
@@ -183,7 +184,11 @@ public final class TestServer implements AutoCloseable {
 
     public Clone cloning() {
         return new Clone(
-                this::config, Optional::empty, programs(), line -> List.of(line.split(" ", -1)));
+                this::config,
+                Optional::empty,
+                programs(),
+                line -> List.of(line.split(" ", -1)),
+                new EarlyArchiving(this::config, programs()));
     }
 
     public DivergenceCheck check() {

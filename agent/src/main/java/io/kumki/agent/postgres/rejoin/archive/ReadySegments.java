@@ -79,7 +79,7 @@ public final class ReadySegments {
                 error = run.summary();
             }
         }
-        if (!left.isEmpty()) {
+        if (!left.isEmpty() && !cancellation.cancelled()) {
             LOG.atError()
                     .addKeyValue("segment", left.getFirst())
                     .addKeyValue("left", left.size())

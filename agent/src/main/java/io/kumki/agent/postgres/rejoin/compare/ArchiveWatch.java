@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,6 +37,9 @@ public final class ArchiveWatch {
     /** Covers pre_promote and the replay. The end of the promotion ends it sooner. */
     private static final Duration FOR_PROMOTION = Duration.ofMinutes(5);
 
+    /** Covers the leader's promotion, and the change of timeline. */
+    private static final Duration FOR_NEW_LEADER = Duration.ofSeconds(3);
+
     /** Covers two attempts to connect. */
     private static final Duration FOR_NEW_UPSTREAM = Duration.ofSeconds(10);
 
@@ -46,6 +50,7 @@ public final class ArchiveWatch {
     private final ConfigFiles files;
     private final PeriodicWork checks = newWork();
     private final PeriodicWork early = newWork();
+    private final AtomicBoolean skipsBriefly = new AtomicBoolean();
     private volatile int checkedTimeline;
     private volatile Optional<Clear> last = Optional.empty();
 
@@ -102,9 +107,34 @@ public final class ArchiveWatch {
                 };
     }
 
-    /** PostgreSQL asks the archive before it streams from a new leader. Blocks. */
+    /**
+     * PostgreSQL asks the archive several times before it streams from a new leader, and commits
+     * may wait meanwhile. So the standby finds nothing there for a moment.
+     */
+    public void beforeNewLeader() {
+        try {
+            LimitedFetch.skipArchive(installation.dataDir(), FOR_NEW_LEADER);
+            skipsBriefly.set(true);
+        } catch (IOException e) {
+            LOG.atInfo()
+                    .addKeyValue("error", e.toString())
+                    .log(
+                            "can't write to pg_wal, so the standby asks the archive before it streams");
+        }
+    }
+
+    /**
+     * A promotion must see the archive's timelines, so it ends the pause of {@link
+     * #beforeNewLeader}.
+     */
+    public void beforePromotion() throws IOException {
+        if (skipsBriefly.getAndSet(false)) {
+            LimitedFetch.useArchive(installation.dataDir());
+        }
+    }
+
+    /** Extends that pause if the archive is dead. Blocks. */
     public void afterNewUpstream() throws IOException, InterruptedException {
-        LimitedFetch.useArchive(installation.dataDir());
         Optional<Clear> known = recent();
         if (known.isPresent() && askAgain(known.get()) == Finding.NO_ANSWER) {
             skip(known.get(), FOR_NEW_UPSTREAM);
@@ -135,6 +165,7 @@ public final class ArchiveWatch {
     /** A full volume must not prevent a failover. */
     private boolean skip(Clear known, Duration time) {
         try {
+            skipsBriefly.set(false);
             LimitedFetch.skipArchive(installation.dataDir(), time);
         } catch (IOException e) {
             LOG.atWarn()

@@ -113,7 +113,7 @@ public final class DivergenceCheck {
             divergence = sameEnd(dataDir, mine, source, none);
         }
         if (divergence instanceof Divergence.Diverged found
-                && missedRecovery(dataDir, mine, theirs.history())) {
+                && missedRecovery(dataDir, mine.timeline(), theirs.history())) {
             return new Divergence.Diverged(found.reason(), found.unnoticed(), true);
         }
         boolean runs = mine.standby() && postmaster.get() == Postmaster.RUNNING;
@@ -213,8 +213,9 @@ public final class DivergenceCheck {
         }
     }
 
-    private static boolean missedRecovery(Path dataDir, LocalLog mine, List<Entry> ofLeader) {
-        List<Entry> own = HistoryFile.entries(dataDir, mine.timeline()).orElse(List.of());
+    /** Whether the cluster was recovered from its backups without this member. */
+    public static boolean missedRecovery(Path dataDir, int timeline, List<Entry> ofLeader) {
+        List<Entry> own = HistoryFile.entries(dataDir, timeline).orElse(List.of());
         return ofLeader.stream().anyMatch(entry -> entry.endedByRecovery() && !own.contains(entry));
     }
 

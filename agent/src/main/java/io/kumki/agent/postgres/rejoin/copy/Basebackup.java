@@ -50,6 +50,13 @@ final class Basebackup {
     private final Source source;
     private final int major;
     private final Cancellation cancellation;
+    private Optional<Step> beforeInstalling = Optional.empty();
+
+    /** Work on the old data. If it fails, that data stays. */
+    @FunctionalInterface
+    interface Step {
+        void run() throws IOException;
+    }
 
     Basebackup(
             PostgresConfig config,
@@ -61,6 +68,11 @@ final class Basebackup {
         this.programs = forSource(programs, source);
         this.major = this.programs.binaryMajor();
         this.cancellation = cancellation;
+    }
+
+    /** Asks the source for a fast checkpoint, and runs this step when the copy is complete. */
+    void hurry(Step last) {
+        beforeInstalling = Optional.of(last);
     }
 
     /** After a major upgrade, {@code bin_dir} may still name the old version. */
@@ -107,6 +119,7 @@ final class Basebackup {
             old.mustBeDispensable();
             CopyBeside copy = CopyBeside.begin(config, targets, oldGoesFirst, major);
             List<String> arguments = new ArrayList<>(List.of("-X", "stream"));
+            beforeInstalling.ifPresent(_ -> arguments.add("--checkpoint=fast"));
             arguments.addAll(copy.arguments());
             ProgramRun run = attempts(call(passwords, arguments), copy);
             if (!run.succeeded()) {
@@ -114,6 +127,9 @@ final class Basebackup {
                 return run;
             }
             try {
+                if (beforeInstalling.isPresent()) {
+                    beforeInstalling.get().run();
+                }
                 old.mustBeDispensable();
                 copy.takePlace(cluster);
             } catch (IOException e) {

@@ -8,6 +8,7 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.archive.ArchiveWait;
+import io.kumki.agent.postgres.rejoin.archive.EarlyArchiving;
 import io.kumki.agent.postgres.rejoin.copy.ClonePreparation.Prepared;
 import io.kumki.agent.postgres.rejoin.data.CopyLog;
 import io.kumki.agent.postgres.rejoin.data.DamageMark;
@@ -48,6 +49,7 @@ public final class Clone {
     private final PgPrograms programs;
     private final Function<String, List<String>> words;
     private final CloneMeter meter = new CloneMeter();
+    private final EarlyArchiving early;
     private final ArchiveWait archive = new ArchiveWait();
     private final ReentrantLock directory = new ReentrantLock();
     private volatile Optional<Prepared> prepared = Optional.empty();
@@ -62,7 +64,9 @@ public final class Clone {
             Supplier<PostgresConfig> config,
             Supplier<Optional<String>> cluster,
             PgPrograms programs,
-            Function<String, List<String>> words) {
+            Function<String, List<String>> words,
+            EarlyArchiving early) {
+        this.early = early;
         this.config = config;
         this.cluster = cluster;
         this.programs = programs;
@@ -194,7 +198,12 @@ public final class Clone {
         MarkedProcesses.OF_COPY.kill(dataDir);
         settle();
         IdleData old = new IdleData(dataDir, cancellation);
-        if (waitsForArchive(current, cancellation) && !cancellation.cancelled()) {
+        if (!insteadOfRewind()) {
+            early.cancel();
+        }
+        if (!insteadOfRewind()
+                && waitsForArchive(current, cancellation)
+                && !cancellation.cancelled()) {
             return new OperationResult.Failed(
                     "the archive doesn't accept WAL that only this member has, and a new base backup"
                             + " would remove it: see archive_command");
@@ -235,6 +244,29 @@ public final class Clone {
                 failures.isEmpty()
                         ? "no replica method works without a source"
                         : "clone: " + String.join("; ", failures));
+    }
+
+    private boolean insteadOfRewind() {
+        return prepared.filter(known -> known.purpose() == ClonePurpose.INSTEAD_OF_REWIND)
+                .isPresent();
+    }
+
+    /**
+     * Like a rewind, such a copy keeps what the archive lacks, and doesn't wait for the archive.
+     */
+    private Basebackup basebackup(
+            PostgresConfig current, Upstream source, OwnFiles own, Cancellation cancellation) {
+        Basebackup copy = new Basebackup(current, programs, source, cancellation);
+        if (insteadOfRewind()) {
+            copy.hurry(() -> {
+                early.finish();
+                if (!own.keepUnarchived()) {
+                    throw new IOException(
+                            "there is no room to keep the WAL that the archive lacks");
+                }
+            });
+        }
+        return copy;
     }
 
     /** Whether intact data is replaced without an operator's command. */
@@ -298,7 +330,7 @@ public final class Clone {
         try (CloneMeter.Running _ = measure(name, current, source)) {
             run =
                     basebackup
-                            ? new Basebackup(current, programs, source.orElseThrow(), cancellation)
+                            ? basebackup(current, source.orElseThrow(), own, cancellation)
                                     .run(old, !room, expected())
                             : new MethodCopy(current, programs, method, cancellation)
                                     .run(old, source, room, mayGoFirst, expected());

@@ -15,8 +15,8 @@ import java.util.List;
  */
 final class DryRun {
 
-    /** With {@code --progress}, all majors print this before they copy. */
-    private static final String PLANNED = "need to copy";
+    /** With {@code --progress}, all majors print this before they change the first file. */
+    static final String PLANNED = "need to copy";
 
     private final boolean stopsEarly;
 

@@ -187,13 +187,7 @@ public final class Rewind {
         ProgramRun dry = missing.runWithFetching(() -> dryRun.of(call));
         old.mustBeDispensable();
         if (!dry.succeeded()) {
-            Optional<String> away = source.notPrimary();
-            if (away.isPresent() && dry.ending() == ProgramRun.Ending.EXITED) {
-                return new OperationResult.Postponed(away.get());
-            }
-            return dry.ending() == ProgramRun.Ending.CANCELLED
-                    ? new OperationResult.Cancelled()
-                    : failed(dry, leader, "; nothing was changed");
+            return unchanged(dry, source, leader);
         }
         if (dry.output().contains(SAME_TIMELINE)) {
             return new OperationResult.Failed(
@@ -219,7 +213,7 @@ public final class Rewind {
                     return new OperationResult.Cancelled();
                 }
                 old.mustBeDispensable();
-                OperationResult result = overwrite(dataDir, call, leader);
+                OperationResult result = overwrite(dataDir, call, source, leader);
                 if (result.done()) {
                     source.writeRecord();
                 }
@@ -230,10 +224,16 @@ public final class Rewind {
         }
     }
 
-    private static OperationResult overwrite(Path dataDir, ProgramCall call, Upstream leader)
-            throws IOException {
+    private static OperationResult overwrite(
+            Path dataDir, ProgramCall call, Source source, Upstream leader) throws IOException {
         UnfinishedMarker.beginRewind(dataDir);
-        ProgramRun run = Programs.run(call.within(RejoinStep.Limits.REWIND_COPY));
+        ProgramRun run =
+                Programs.run(
+                        call.plus(List.of("--progress")).within(RejoinStep.Limits.REWIND_COPY));
+        if (!run.succeeded() && run.surelyLacks(DryRun.PLANNED)) {
+            UnfinishedMarker.end(dataDir);
+            return unchanged(run, source, leader);
+        }
         if (!run.succeeded()) {
             return failed(run, leader, "; the data directory is unusable now");
         }
@@ -241,6 +241,17 @@ public final class Rewind {
         AtomicFiles.replace(dataDir.resolve("standby.signal"), "", AtomicFiles.Access.in(dataDir));
         UnfinishedMarker.end(dataDir);
         return new OperationResult.Done("rewound to " + leader + ": " + lastLine(run));
+    }
+
+    /** A source that has gone away is no failure of the rewind. */
+    private static OperationResult unchanged(ProgramRun run, Source source, Upstream leader) {
+        if (run.ending() == ProgramRun.Ending.CANCELLED) {
+            return new OperationResult.Cancelled();
+        }
+        Optional<String> away = source.notPrimary();
+        return away.isPresent() && run.ending() == ProgramRun.Ending.EXITED
+                ? new OperationResult.Postponed(away.get())
+                : failed(run, leader, "; nothing was changed");
     }
 
     private static OperationResult failed(ProgramRun run, Upstream leader, String consequence) {

@@ -1,6 +1,4 @@
-package io.kumki.ha.model;
-
-import io.kumki.dcs.cluster.MemberName;
+package io.kumki.dcs.cluster;
 
 /**
  * Which member wrote the local WAL. Two members that can't reach each other can be promoted to the
