@@ -60,6 +60,7 @@ public final class AfterFailoverRows {
     private static Situations rewoundToAnother() {
         return standby()
                 .stopped(ClusterState.IN_ARCHIVE_RECOVERY, true)
+                .recoveredOn(2)
                 .wrote("n3", 2)
                 .rejoining(it -> it.withRewound(true));
     }
