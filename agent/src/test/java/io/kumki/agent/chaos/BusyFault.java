@@ -2,8 +2,12 @@ package io.kumki.agent.chaos;
 
 /** The events of {@link BusyTable}. Each hits a complete cluster under a {@link BusyLoad}. */
 enum BusyFault {
-    DIES_IN_BULK_LOAD("the machine dies in a bulk load"),
+    DIES_WITH_COLD_STANDBYS("the machine dies, a minute after the standbys' caches were emptied"),
+    DIES_WITH_LITTLE_WAL("the machine dies, with little WAL"),
     DIES("the machine dies"),
+    DIES_IN_BULK_LOAD("the machine dies in a bulk load"),
+    DIES_WITH_MANY_FILES("the machine dies, with little WAL and many relation files"),
+    SHORT_PARTITION("the machine reaches only its clients until the promotion"),
     CUT_OFF("the machine reaches only its clients"),
     DIES_WITH_SLOW_STANDBY("the machine dies, and the synchronous standby replays slowly"),
     SESSION_KILLED("a session is killed"),
@@ -18,12 +22,20 @@ enum BusyFault {
     }
 
     boolean killsMachine() {
-        return this == DIES_IN_BULK_LOAD || this == DIES || this == DIES_WITH_SLOW_STANDBY;
+        return name().startsWith("DIES");
+    }
+
+    private boolean cutsOff() {
+        return this == CUT_OFF || this == SHORT_PARTITION;
+    }
+
+    boolean hasLittleWal() {
+        return this == DIES_WITH_LITTLE_WAL || this == DIES_WITH_MANY_FILES || this == SHORT_PARTITION;
     }
 
     /** The other members lose the machine, and with it etcd's leader. */
     boolean losesMachine() {
-        return killsMachine() || this == CUT_OFF;
+        return killsMachine() || cutsOff();
     }
 
     boolean isPlanned() {
@@ -36,7 +48,7 @@ enum BusyFault {
         if (killsMachine()) {
             return TableFault.PRIMARY_DIES.inject(cast);
         }
-        if (this == CUT_OFF) {
+        if (cutsOff()) {
             return TableFault.CUT_OFF.inject(cast);
         }
         if (isPlanned()) {

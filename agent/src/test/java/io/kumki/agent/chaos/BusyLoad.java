@@ -15,11 +15,22 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 
-/** pgbench at a fixed rate, and on request a bulk load. Both use the first address. */
+/** pgbench, and on request a bulk load. Both use the first address. */
 final class BusyLoad implements AutoCloseable {
 
-    private static final int SCALE = 40;
-    private static final int PER_SECOND = 400;
+    /** How pgbench runs. */
+    enum Mix {
+        WRITES_AT_FIXED_RATE("--rate=400 --latency-limit=1000"),
+        /** The caches decide its throughput. It writes too little to fill those of a standby. */
+        READS_AT_FULL_SPEED("--protocol=prepared --builtin=select-only@99 --builtin=simple-update@1");
+
+        private final String options;
+
+        Mix(String options) {
+            this.options = options;
+        }
+    }
+
     private static final int BATCH_ROWS = 20_000;
     private static final AtomicLong BATCHES = new AtomicLong();
 
@@ -29,12 +40,15 @@ final class BusyLoad implements AutoCloseable {
      */
     private static final Pattern COMMIT = Pattern.compile("(?m)^(?:\\d+ ){4}(\\d+) (\\d+) ");
 
+    private final int scale;
     private final String url;
     private final Path transactions;
     private final Process pgbench;
     private volatile Optional<Thread> bulk = Optional.empty();
 
-    BusyLoad(ChaosHaproxy haproxy, Path home) throws IOException {
+    BusyLoad(ChaosHaproxy haproxy, Options options, Mix mix) throws IOException {
+        Path home = options.home();
+        scale = options.busy().orElseThrow().scale();
         url = haproxy.jdbcUrl(ChaosHaproxy.FIRST);
         transactions = Files.createTempDirectory(home, "transactions");
         Path log = home.resolve("logs/pgbench.log");
@@ -43,13 +57,11 @@ final class BusyLoad implements AutoCloseable {
                 new ProcessBuilder(
                                 "sh",
                                 "-c",
-                                "while :; do \"$@\"; sleep 0.1; done",
+                                "while :; do \"$@\" " + mix.options + "; sleep 0.1; done",
                                 "sh",
                                 ChaosNode.binDir() + "/pgbench",
                                 "--no-vacuum",
                                 "--client=4",
-                                "--rate=" + PER_SECOND,
-                                "--latency-limit=1000",
                                 "--time=3600",
                                 "--log",
                                 "--log-prefix=" + transactions.resolve("pgbench"),
@@ -58,17 +70,6 @@ final class BusyLoad implements AutoCloseable {
                         .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
         builder.environment().put("PGPASSWORD", ChaosNode.PASSWORD);
         pgbench = builder.start();
-    }
-
-    static void createTables(ChaosNode primary) throws SQLException {
-        Hosts.run(
-                ChaosNode.binDir() + "/pgbench",
-                "--initialize",
-                "--init-steps=dtGvp",
-                "--scale=" + SCALE,
-                "postgresql://postgres:%s@%s/postgres"
-                        .formatted(ChaosNode.PASSWORD, primary.address()));
-        ChaosCluster.execute(primary, "GRANT ALL ON ALL TABLES IN SCHEMA public TO app");
     }
 
     /** Counts pgbench's commits in each second. It writes its log up to a second late. */
@@ -111,7 +112,7 @@ final class BusyLoad implements AutoCloseable {
             try (Connection connection = Client.connect(url);
                     Statement statement = connection.createStatement()) {
                 while (bulkRuns()) {
-                    long first = BATCHES.getAndIncrement() * BATCH_ROWS % (SCALE * 100_000L);
+                    long first = BATCHES.getAndIncrement() * BATCH_ROWS % (scale * 100_000L);
                     statement.execute(
                             "UPDATE pgbench_accounts SET filler = md5(random()::text) WHERE aid > %d AND aid <= %d"
                                     .formatted(first, first + BATCH_ROWS));

@@ -6,22 +6,22 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.sql.SQLException;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.zip.ZipFile;
 
 /**
  * A local pgBackRest repository with the settings that the measured distribution installs. A script
- * in front of pgBackRest can make the archive slow.
+ * in front of pgBackRest can slow the archive down, or stall it.
  */
 record BusyRepository(Path home, Path distribution) {
 
     private static final String TEMPLATE = "io/kumki/ctl/setup/pgbackrest.conf";
     private static final String SEGMENT = "\\p{XDigit}{24}";
+    private static final int SEGMENTS_PER_LOG = 256;
 
     static BusyRepository of(Options options) {
         return new BusyRepository(options.home(), options.distribution());
@@ -39,7 +39,10 @@ record BusyRepository(Path home, Path distribution) {
                         Files.createDirectories(programs()).resolve("pgbackrest"),
                         """
                         #!/bin/sh
-                        case "$*" in *archive-push\\ *) [ ! -e %1$s/slow ] || sleep 0.5 ;; esac
+                        case "$*" in *archive-push\\ *)
+                            [ ! -e %1$s/slow ] || sleep 0.5
+                            while [ -e %1$s/stalled ]; do sleep 0.2; done ;;
+                        esac
                         PATH=${PATH#%1$s/bin:}
                         exec pgbackrest "$@"
                         """
@@ -98,8 +101,17 @@ record BusyRepository(Path home, Path distribution) {
 
     /** Each segment then takes half a second longer. Returns what ends that. */
     Runnable slowDown() {
-        Hosts.run("touch", home + "/slow");
-        return () -> Hosts.run("rm", "-f", home + "/slow");
+        return mark("slow");
+    }
+
+    /** No segment is archived then. Returns what ends that. */
+    Runnable stall() {
+        return mark("stalled");
+    }
+
+    private Runnable mark(String name) {
+        Hosts.run("touch", home + "/" + name);
+        return () -> Hosts.run("rm", "-f", home + "/" + name);
     }
 
     /** How many segments wait for the archiver of this member. */
@@ -109,30 +121,28 @@ record BusyRepository(Path home, Path distribution) {
                 .count();
     }
 
-    /** The numbers of the segments in the archive. */
-    Set<String> archived() {
-        return names(home.resolve("repo/archive"), 4)
-                .filter(name -> name.matches(SEGMENT + "-.*") && !name.endsWith(".tmp"))
-                .map(name -> name.substring(8, 24))
-                .collect(Collectors.toSet());
+    /** The names of the segments in this member's {@code pg_wal}. */
+    static List<String> segments(ChaosNode node) {
+        return names(node.data.resolve("pg_wal"), 1).filter(name -> name.matches(SEGMENT)).toList();
     }
 
-    /**
-     * The numbers of this primary's complete segments from before its promotion that the archive
-     * lacks.
-     */
-    Set<String> lacks(ChaosNode primary) throws SQLException {
-        String current =
-                ChaosCluster.query(primary, "SELECT pg_walfile_name(pg_current_wal_lsn())");
-        Set<String> archived = archived();
-        // recycled files have numbers beyond the current one, or are archived
-        return names(primary.data.resolve("pg_wal"), 1)
-                .filter(name -> name.matches(SEGMENT))
-                .filter(name -> name.substring(0, 8).compareTo(current.substring(0, 8)) < 0)
-                .map(name -> name.substring(8))
-                .filter(number -> number.compareTo(current.substring(8)) < 0)
-                .filter(number -> !archived.contains(number))
-                .collect(Collectors.toCollection(HashSet::new));
+    /** Counts the segments before this one, on whichever timeline. */
+    static long number(String segment) {
+        return Long.parseLong(segment, 8, 16, 16) * SEGMENTS_PER_LOG + Long.parseLong(segment, 16, 24, 16);
+    }
+
+    static String onSameTimeline(String segment, long number) {
+        return "%.8s%08X%08X".formatted(segment, number / SEGMENTS_PER_LOG, number % SEGMENTS_PER_LOG);
+    }
+
+    /** How many segments in this range of numbers the archive lacks. The end is excluded. */
+    long lacks(long from, long to) {
+        Set<Long> archived =
+                names(home.resolve("repo/archive"), 4)
+                        .filter(name -> name.matches(SEGMENT + "-.*") && !name.endsWith(".tmp"))
+                        .map(BusyRepository::number)
+                        .collect(Collectors.toSet());
+        return LongStream.range(from, to).filter(number -> !archived.contains(number)).count();
     }
 
     /**

@@ -18,6 +18,8 @@ final class ChaosEtcd {
 
     static final List<String> NAMES = List.of("e1", "e2", "e3");
 
+    private static final ObjectMapper JSON = new ObjectMapper();
+
     final String name;
     private final List<String> all;
     private final Hosts hosts;
@@ -98,7 +100,7 @@ final class ChaosEtcd {
 
     static JsonNode parse(String json) {
         try {
-            return new ObjectMapper().readTree(json);
+            return JSON.readTree(json);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -188,7 +188,10 @@ final class ChaosNode {
                 && distribution.equals(options.distribution());
     }
 
-    /** A busy server has what {@code kumkictl install} gives a machine with 4 GB. */
+    /**
+     * A busy server has what {@code kumkictl install} gives a machine with 4 GB. With {@code
+     * min_wal_size}, one that has just started recycles as much WAL as one that has long been busy.
+     */
     private String parameters() {
         return options.busy().isPresent()
                 ? """
@@ -196,8 +199,9 @@ final class ChaosNode {
                 shared_buffers: 1GB
                 wal_buffers: 30MB
                 max_wal_size: 2GB
+                min_wal_size: %dMB
                 """
-                        .formatted(directory)
+                        .formatted(directory, Math.max(80, options.busy().get().walMegabytes()))
                 : """
                 unix_socket_directories: ''
                 fsync: "%s"

@@ -37,12 +37,9 @@ final class LeaderKey {
         return terms.getFirst();
     }
 
-    /** Whether this etcd server shows that no standby could take over from the leader. */
-    boolean lacksSuccessor(ChaosEtcd member) {
-        return read(member, "sync")
-                .map(sync -> ChaosEtcd.parse(value(sync)).path("sync_standby"))
-                .filter(standbys -> standbys.asText("").isEmpty())
-                .isPresent();
+    /** The value of the key {@code sync}. Empty if it is missing, or etcd doesn't answer. */
+    static Optional<JsonNode> sync(ChaosEtcd member) {
+        return read(member, "sync").map(sync -> ChaosEtcd.parse(value(sync)));
     }
 
     private static String value(JsonNode key) {

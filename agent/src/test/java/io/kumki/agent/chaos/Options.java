@@ -48,18 +48,34 @@ record Options(
      */
     record Table(int samples, List<TableFault> faults, String pgbouncer) {}
 
+    /** What {@link BusyTable} compares. */
+    enum Product {
+        KUMKI,
+        RELEASE,
+        PATRONI
+    }
+
     /**
      * @param samples of each fault
-     * @param walMegabytes written since the checkpoint when the fault comes
-     * @param restores whether Kumki's second dead machine is followed by a restore of the moment
-     *     before
+     * @param release the distribution of an earlier release
+     * @param scale of pgbench's tables
+     * @param walMegabytes written since the checkpoint when the fault comes, unless it has little
+     * @param files how many relation files count as many
+     * @param restores whether Kumki's second trial of {@code dies} is followed by a restore of the
+     *     moment before
+     * @param results the file that each trial is added to
      */
     record Busy(
             int samples,
             List<BusyFault> faults,
+            List<Product> products,
+            Optional<Path> release,
+            int scale,
             int walMegabytes,
+            int files,
             boolean restores,
-            ChaosLayout layout) {}
+            ChaosLayout layout,
+            Optional<Path> results) {}
 
     /**
      * @param percent of the long events' full length
@@ -77,6 +93,11 @@ record Options(
                     "--table",
                     "--busy",
                     "--wal",
+                    "--scale",
+                    "--files",
+                    "--products",
+                    "--release",
+                    "--results",
                     "--restore",
                     "--faults",
                     "--pgbouncer",
@@ -195,11 +216,15 @@ record Options(
 
     /** Those that {@code --faults} names, or else all. */
     private static <T extends Enum<T>> List<T> faults(Map<String, String> values, T[] known) {
-        String names = values.get("--faults");
+        return chosen(values, "--faults", known);
+    }
+
+    private static <T extends Enum<T>> List<T> chosen(Map<String, String> values, String option, T[] known) {
+        String names = values.get(option);
         return names == null
                 ? List.of(known)
                 : Arrays.stream(names.split(",", -1))
-                        .map(name -> named("--faults", name, known))
+                        .map(name -> named(option, name, known))
                         .toList();
     }
 
@@ -216,14 +241,41 @@ record Options(
     }
 
     private static Busy busy(Map<String, String> values) {
+        List<Product> installed =
+                Arrays.stream(Product.values())
+                        .filter(one -> one == Product.KUMKI || values.containsKey("--" + one.name().toLowerCase(Locale.ROOT)))
+                        .toList();
         return new Busy(
                 count(values, "--busy"),
                 faults(values, BusyFault.values()),
-                values.containsKey("--wal") ? count(values, "--wal") : 1_050,
+                chosen(values, "--products", installed.toArray(Product[]::new)),
+                installation(values, "--release", "bin/kumki"),
+                size(values, "--scale", 40),
+                size(values, "--wal", 1_200),
+                size(values, "--files", 200_000),
                 isYes(values, "--restore"),
                 choice(values, "--members", "3", "2").equals("2")
                         ? ChaosLayout.TWO_MEMBERS
-                        : ChaosLayout.NO_SITES);
+                        : ChaosLayout.NO_SITES,
+                Optional.ofNullable(values.get("--results")).map(Options::writable));
+    }
+
+    private static Path writable(String text) {
+        Path file = Path.of(text).toAbsolutePath();
+        if (Files.isDirectory(file) || !Files.isDirectory(file.resolveSibling("."))) {
+            throw new IllegalArgumentException(
+                    "--results \"" + text + "\" isn't a file in an existing directory");
+        }
+        return file;
+    }
+
+    private static int size(Map<String, String> values, String option, int usual) {
+        String text = values.getOrDefault(option, Integer.toString(usual));
+        if (!text.matches("[1-9][0-9]{0,6}")) {
+            throw new IllegalArgumentException(
+                    "%s \"%s\" isn't a number such as %d".formatted(option, text, usual));
+        }
+        return Integer.parseInt(text);
     }
 
     private static <T extends Enum<T>> T named(String option, String name, T[] known) {
@@ -276,6 +328,9 @@ record Options(
         if (patroni.isPresent()) {
             return "Patroni";
         }
+        if (busy.flatMap(Busy::release).equals(Optional.of(distribution))) {
+            return Hosts.run(distribution + "/bin/kumki", "--version").strip().replace("kumki", "Kumki");
+        }
         return "Kumki"
                 + (mode == Mode.DEFAULT ? "" : ", mode " + mode.name().toLowerCase(Locale.ROOT))
                 + settings.replace("\n", ", ");
@@ -283,6 +338,34 @@ record Options(
 
     /** For one cluster of a table, with a home and a directory for logs of its own. */
     Options with(String name, Optional<Path> otherPatroni, List<TableFault> faults)
+            throws IOException {
+        return with(name, otherPatroni, faults, distribution, settings);
+    }
+
+    /** The same for a busy cluster. Release 0.7.0 has no fast failover by default. */
+    Options forProduct(Product product) throws IOException {
+        String name = product.name().toLowerCase(Locale.ROOT);
+        return switch (product) {
+            case KUMKI -> with(name, Optional.empty(), List.of());
+            case PATRONI -> with(name, patroni, List.of());
+            case RELEASE ->
+                    with(
+                            name,
+                            Optional.empty(),
+                            List.of(),
+                            busy.flatMap(Busy::release).orElseThrow(),
+                            (mode.settings + settings).contains("fast_failover")
+                                    ? settings
+                                    : settings + "\nfast_failover: true");
+        };
+    }
+
+    private Options with(
+            String name,
+            Optional<Path> otherPatroni,
+            List<TableFault> faults,
+            Path otherDistribution,
+            String otherSettings)
             throws IOException {
         Path otherHome = Files.createDirectories(home.resolve(name));
         Files.createSymbolicLink(
@@ -293,13 +376,13 @@ record Options(
                 mode,
                 slot,
                 otherHome,
-                distribution,
+                otherDistribution,
                 incidentEvery,
                 otherPatroni,
                 table.map(one -> new Table(one.samples(), faults, one.pgbouncer())),
                 busy,
                 day,
-                settings,
+                otherSettings,
                 freesKey);
     }
 }
