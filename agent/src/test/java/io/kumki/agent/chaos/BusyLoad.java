@@ -38,7 +38,7 @@ final class BusyLoad implements AutoCloseable {
      * A line of pgbench's log, with its end in seconds and microseconds. A skipped one has no
      * latency.
      */
-    private static final Pattern COMMIT = Pattern.compile("(?m)^(?:\\d+ ){4}(\\d+) (\\d+) ");
+    private static final Pattern COMMIT = Pattern.compile("(?m)^(?:\\d+ ){4}(\\d+) (\\d+)\\s");
 
     private final int scale;
     private final String url;

@@ -101,6 +101,8 @@ final class BusyTable {
     private TableFault.Cast settle(ChaosCluster cluster, BusyFault fault) throws IOException {
         BusyData.awaitReplay(cluster, cluster.leader().orElseGet(cluster::awaitComplete));
         ChaosNode primary = cluster.awaitComplete();
+        // otherwise the table would grow with each trial, or autovacuum would run during one
+        BusyData.ask(primary, "VACUUM ANALYZE pgbench_accounts");
         BusyTrial.awaitArchiver(primary);
         awaitBackup(primary);
         BusyData.ask(primary, "CHECKPOINT");

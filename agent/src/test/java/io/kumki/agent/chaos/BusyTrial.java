@@ -34,7 +34,7 @@ final class BusyTrial {
             "pg_current_wal_lsn() - redo_lsn FROM pg_control_checkpoint()";
 
     /** How long clients read before the machine dies, after the standbys' caches were emptied. */
-    private static final Duration READING = Duration.ofMinutes(1);
+    private static final Duration READING = Duration.ofSeconds(90);
 
     private static final int SECONDS_COMPARED = 10;
 
@@ -293,6 +293,9 @@ final class BusyTrial {
                         .mapToInt(Integer::intValue)
                         .average()
                         .orElseThrow();
+        if (before == 0) {
+            throw new IllegalStateException("pgbench committed nothing before the fault");
+        }
         List<Integer> after = load.commitsPerSecond(resumed, SECONDS_COMPARED);
         System.out.printf("transactions per second: %.0f before, and then %s%n", before, after);
         put(BusyFigure.THROUGHPUT, 100 * (after.get(4) + after.get(5)) / (2 * before));
