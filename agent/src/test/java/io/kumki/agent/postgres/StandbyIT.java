@@ -339,9 +339,14 @@ class StandbyIT {
         expectDone(
                 primary.server.stop(StopMode.IMMEDIATE, Optional.of(LIMIT), ShutdownListener.NONE));
         expectDone(standby.server.startAsStandby(StandbyTarget.NOBODY, LIMIT, new Cancellation()));
+        standby.server.pauseWalRecycling();
+        expectDone(standby.server.setSynchronousStandbyNames(Optional.of("")));
         expectDone(standby.server.promote(LIMIT, new Cancellation()));
         standby.sql("INSERT INTO public.t VALUES ('kept')");
+        assertThat(standby.query("SHOW wal_recycle")).isEqualTo("off");
         expectDone(standby.server.checkpoint());
+        await(standby.server.resumeWalRecycling().map(true));
+        standby.observeUntil(_ -> standby.query("SHOW wal_recycle").equals("on"));
         assertThat(await(standby.server.checkpointedOn(2))).isTrue();
         assertThat(await(standby.server.history(2)).entries()).hasSize(1);
 
@@ -390,6 +395,25 @@ class StandbyIT {
         assertThat(await(standby.server.follows(followPrimary()))).isFalse();
         expectDone(standby.server.follow(followPrimary()));
         awaitSender("pg-2", "quorum");
+        aDetachedStandbyGetsNoWalAndKeepsItsVote();
+    }
+
+    private void aDetachedStandbyGetsNoWalAndKeepsItsVote() {
+        expectDone(primary.server.setSynchronousStandbyNames(Optional.of("")));
+        expectDone(standby.server.follow(StandbyTarget.DETACHED));
+        primary.observeUntil(seen -> senders(seen).isEmpty());
+        primary.sql("CREATE TABLE public.late ()");
+
+        expectDone(standby.server.restart(LIMIT, new Cancellation()));
+
+        standby.observeUntil(seen ->
+                seen.answer().orElse(null) instanceof Answer.Standby answer
+                        && !answer.receivedLsn().isZero());
+        String tables = "SELECT count(*) FROM pg_class WHERE relname = 'late'";
+        assertThat(standby.query(tables)).isEqualTo("0");
+        assertThat(await(standby.server.follows(followPrimary()))).isFalse();
+        expectDone(standby.server.follow(followPrimary()));
+        standby.observeUntil(_ -> standby.query(tables).equals("1"));
     }
 
     private static boolean confirms(LocalServer seen) {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A look for what a server died of writes into the own cluster's data alone. */
+/** What the agent concludes about a server that has ended, and where it may write to find out. */
 @Timeout(10)
 class HealthWatchTest {
 
@@ -29,7 +29,7 @@ class HealthWatchTest {
     private ServerFixture fixture;
     private HealthWatch watch;
 
-    /** Whoever would write here is refused, and so can be seen to have tried. */
+    /** A write fails here, which shows that it was tried. */
     @BeforeEach
     void dataThatRefuseTheProbe() throws IOException {
         fixture = new ServerFixture(directory, "pg-1");
@@ -63,6 +63,34 @@ class HealthWatchTest {
 
         assertThat(watch.examined(primary, true).health().archiveBacklog()).isPositive();
         assertThat(watch.examined(primary, false).health().archiveBacklog()).isZero();
+    }
+
+    private boolean reportsCrashesAfter(Runnable before, LocalServer stopped) {
+        for (int round = 0; round < 5; round++) {
+            watch.examined(Situations.standby().get().server(), false);
+            before.run();
+            watch.examined(stopped, false);
+        }
+        return watch.examined(stopped, false).health().standbyCrashes().isPresent();
+    }
+
+    @Test
+    void onlyAStandbyThatEndsByItselfHasCrashed() {
+        LocalServer standby =
+                Situations.standby().stopped(ClusterState.IN_ARCHIVE_RECOVERY, true).get().server();
+        LocalServer primary =
+                Situations.leader().stopped(ClusterState.IN_PRODUCTION, false).get().server();
+        LocalServer recovered =
+                Situations.leader().stopped(ClusterState.SHUT_DOWN, false).get().server();
+        Runnable crashAsPrimaryAndRewind =
+                () -> {
+                    watch.examined(primary, false);
+                    watch.examined(recovered, false);
+                };
+
+        assertThat(reportsCrashesAfter(crashAsPrimaryAndRewind, standby)).isFalse();
+        assertThat(reportsCrashesAfter(watch::stopsServer, standby)).isFalse();
+        assertThat(reportsCrashesAfter(() -> {}, standby)).isTrue();
     }
 
     private boolean triedToWrite() {

@@ -95,7 +95,7 @@ public final class TestServer implements AutoCloseable {
         rewindOptions = List.of(arguments);
     }
 
-    TestServer basebackupOption(String name, String value) {
+    public TestServer basebackupOption(String name, String value) {
         basebackup.put(name, value);
         return this;
     }
@@ -183,12 +183,16 @@ public final class TestServer implements AutoCloseable {
     }
 
     public Clone cloning() {
+        return cloning(new EarlyArchiving(this::config, programs()));
+    }
+
+    public Clone cloning(EarlyArchiving archiving) {
         return new Clone(
                 this::config,
                 Optional::empty,
                 programs(),
                 line -> List.of(line.split(" ", -1)),
-                new EarlyArchiving(this::config, programs()));
+                archiving);
     }
 
     public DivergenceCheck check() {

@@ -70,7 +70,10 @@ final class Basebackup {
         this.cancellation = cancellation;
     }
 
-    /** Asks the source for a fast checkpoint, and runs this step when the copy is complete. */
+    /**
+     * Asks the source for a fast checkpoint, tries only once, and runs this step when the copy is
+     * complete.
+     */
     void hurry(Step last) {
         beforeInstalling = Optional.of(last);
     }
@@ -215,6 +218,7 @@ final class Basebackup {
             boolean again =
                     !run.succeeded()
                             && attempt < ATTEMPTS
+                            && beforeInstalling.isEmpty()
                             && run.ending() == ProgramRun.Ending.EXITED;
             if (!again || !pause()) {
                 return run;

@@ -120,6 +120,7 @@ class RewindIT {
                     .contains("nonsense", "nothing was changed");
             a.rewindOptions("--debug", "--progress");
             commitsThatCannotBeKeptStopTheRewind(a, b);
+            aSourceThatStopsAfterTheDryRunCostsNothing(a, b);
             assertThat(a.rewind().run(b.asUpstream(), NEVER))
                     .isInstanceOf(OperationResult.Done.class);
             keepsCommitsForTwoWeeks(a, "4 commits");
@@ -206,6 +207,30 @@ class RewindIT {
             c.stop("fast");
             ownFilesOutlastCopies(c, b);
         }
+    }
+
+    private void aSourceThatStopsAfterTheDryRunCostsNothing(TestServer server, TestServer leader)
+            throws Exception {
+        Path bin = TestServer.binDir().orElseThrow();
+        Path script =
+                Files.writeString(
+                        base.resolve("late-rewind"),
+"""
+#!/bin/sh
+case "$*" in *--dry-run*) ;; *) %1$s/pg_ctl -s -D %2$s -m fast stop ;; esac
+exec %1$s/pg_rewind "$@"
+"""
+                                .formatted(bin, leader.dataDir));
+        Files.setAttribute(script, "unix:mode", 0700);
+        server.replaceProgram("pg_rewind", script);
+
+        assertThat(server.rewind().run(leader.asUpstream(), NEVER))
+                .isInstanceOf(OperationResult.Postponed.class);
+
+        assertThat(leader.control().state()).isEqualTo(ClusterState.SHUT_DOWN);
+        assertThat(UnfinishedMarker.isWhole(server.dataDir)).isTrue();
+        server.replaceProgram("pg_rewind", bin.resolve("pg_rewind"));
+        leader.start();
     }
 
     /** It then leaves what a killed agent would: a copy that has only begun. */
