@@ -86,7 +86,8 @@ final class WalFetch {
 
     /**
      * A standby that is left ahead confirms no commit until its rewind. In strict mode, all commits
-     * would wait for that.
+     * would wait for that. Where votes count, that standby could win during the wait, although it
+     * replays slowly.
      */
     private static Optional<Decision> awaitsReplay(Situation s) {
         if (!SyncKey.syncActive(s) || Election.vacantFor(s).compareTo(PATIENCE) >= 0) {
@@ -97,7 +98,7 @@ final class WalFetch {
                         other ->
                                 other.position().compareTo(s.position()) > 0
                                         && (s.settings().synchronousModeStrict()
-                                                || replaysSoon(other)))
+                                                || !SyncKey.votesCount(s) && replaysSoon(other)))
                 .map(source ->
                         Election.no(
                                         s,

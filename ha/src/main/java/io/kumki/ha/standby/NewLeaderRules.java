@@ -71,6 +71,7 @@ public final class NewLeaderRules {
     public static Optional<Decision> inElection(Situation s) {
         boolean cantWin =
                 SyncKey.syncActive(s)
+                        && !SyncKey.votesCount(s)
                         && !s.cluster().sync().names(s.me())
                         && !s.cluster().failover().present();
         return WalOrigin.writer(s)
