@@ -42,6 +42,8 @@ import io.kumki.agent.features.roles.RoleListener;
 import io.kumki.agent.features.roles.RunningRequests;
 import io.kumki.agent.features.subscriptions.PromotionHold;
 import io.kumki.agent.features.subscriptions.Subscriptions;
+import io.kumki.agent.features.warm.AutovacuumCatchUp;
+import io.kumki.agent.features.warm.Prewarm;
 import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.names.MemberHosts;
 import io.kumki.agent.node.Companion;
@@ -204,6 +206,8 @@ final class AgentFeatures {
                 always(completion::afterTurn),
                 always(backups::afterTurn),
                 always(dumps::afterTurn),
+                withEtcd(new Prewarm(postgres, clock::nanos)),
+                always(new AutovacuumCatchUp(postgres)),
                 image.<Companion>map(duties -> duties::afterTurn),
                 always(certificates));
     }

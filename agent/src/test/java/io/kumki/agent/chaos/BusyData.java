@@ -28,8 +28,15 @@ final class BusyData {
     private static final int ATTEMPTS = 3;
 
     private static final String DIGEST =
-            Stream.of("chaos", "pgbench_accounts", "pgbench_branches", "pgbench_tellers", "pgbench_history")
-                    .map("(SELECT count(*) || '/' || sum(hash_record_extended(t, 0)) FROM %s t)"::formatted)
+            Stream.of(
+                            "chaos",
+                            "pgbench_accounts",
+                            "pgbench_branches",
+                            "pgbench_tellers",
+                            "pgbench_history")
+                    .map(
+                            "(SELECT count(*) || '/' || sum(hash_record_extended(t, 0)) FROM %s t)"
+                                    ::formatted)
                     .collect(Collectors.joining(", ", "SELECT concat_ws(' ', ", ")"));
 
     private BusyData() {}

@@ -30,7 +30,9 @@ enum BusyFault {
     }
 
     boolean hasLittleWal() {
-        return this == DIES_WITH_LITTLE_WAL || this == DIES_WITH_MANY_FILES || this == SHORT_PARTITION;
+        return this == DIES_WITH_LITTLE_WAL
+                || this == DIES_WITH_MANY_FILES
+                || this == SHORT_PARTITION;
     }
 
     /** The other members lose the machine, and with it etcd's leader. */

@@ -22,7 +22,8 @@ final class BusyLoad implements AutoCloseable {
     enum Mix {
         WRITES_AT_FIXED_RATE("--rate=400 --latency-limit=1000"),
         /** The caches decide its throughput. It writes too little to fill those of a standby. */
-        READS_AT_FULL_SPEED("--protocol=prepared --builtin=select-only@99 --builtin=simple-update@1");
+        READS_AT_FULL_SPEED(
+                "--protocol=prepared --builtin=select-only@99 --builtin=simple-update@1");
 
         private final String options;
 

@@ -128,11 +128,13 @@ record BusyRepository(Path home, Path distribution) {
 
     /** Counts the segments before this one, on whichever timeline. */
     static long number(String segment) {
-        return Long.parseLong(segment, 8, 16, 16) * SEGMENTS_PER_LOG + Long.parseLong(segment, 16, 24, 16);
+        return Long.parseLong(segment, 8, 16, 16) * SEGMENTS_PER_LOG
+                + Long.parseLong(segment, 16, 24, 16);
     }
 
     static String onSameTimeline(String segment, long number) {
-        return "%.8s%08X%08X".formatted(segment, number / SEGMENTS_PER_LOG, number % SEGMENTS_PER_LOG);
+        return "%.8s%08X%08X"
+                .formatted(segment, number / SEGMENTS_PER_LOG, number % SEGMENTS_PER_LOG);
     }
 
     /** How many segments in this range of numbers the archive lacks. The end is excluded. */

@@ -186,7 +186,8 @@ final class BusyTrial {
         }
         Runnable undo = fault.inject(cast);
         if (fault == BusyFault.DIES) {
-            endHandicaps.run(); // the successor needs the archive, and the backlog is on a dead machine
+            endHandicaps
+                    .run(); // the successor needs the archive, and the backlog is on a dead machine
         }
         if (fault == BusyFault.SHORT_PARTITION) {
             awaitPromotion();
@@ -218,9 +219,16 @@ final class BusyTrial {
         put(BusyFigure.COMMITS_WAIT, waits);
         put(BusyFigure.PROTECTED, Math.max(waits, key));
         put(BusyFigure.REJOINED, seconds(bootNanos, successor.whole.nanos().orElseThrow()));
-        TableTrial.Gap outage = TableTrial.longestGap(List.of(probe), beganNanos, System.nanoTime());
+        TableTrial.Gap outage =
+                TableTrial.longestGap(List.of(probe), beganNanos, System.nanoTime());
         put(BusyFigure.NO_WRITES, seconds(outage.fromNanos(), outage.toNanos()));
-        put(BusyFigure.ARCHIVE_GAP, seconds(bootNanos, archived.join().orElseThrow(() -> new IllegalStateException("the archive keeps a gap"))));
+        put(
+                BusyFigure.ARCHIVE_GAP,
+                seconds(
+                        bootNanos,
+                        archived.join()
+                                .orElseThrow(() ->
+                                        new IllegalStateException("the archive keeps a gap"))));
     }
 
     private void check(Client probe, String label, String othersLabel)
@@ -285,10 +293,13 @@ final class BusyTrial {
         }
     }
 
-    /** Compares the two seconds around the fifth after the first write with those before the fault. */
+    /**
+     * Compares the two seconds around the fifth after the first write with those before the fault.
+     */
     private void noteThroughput(BusyLoad load, Instant began, Instant resumed) throws IOException {
         double before =
-                load.commitsPerSecond(began.minusSeconds(SECONDS_COMPARED), SECONDS_COMPARED)
+                load
+                        .commitsPerSecond(began.minusSeconds(SECONDS_COMPARED), SECONDS_COMPARED)
                         .stream()
                         .mapToInt(Integer::intValue)
                         .average()
@@ -378,7 +389,9 @@ final class BusyTrial {
         return watches.values().stream()
                 .filter(watch ->
                         Stream.of(watch.commitsWait, watch.keyAllows, watch.whole)
-                                .allMatch(stage -> stage.nanos().stream().anyMatch(since -> since - latestNanos < 0)))
+                                .allMatch(stage ->
+                                        stage.nanos().stream()
+                                                .anyMatch(since -> since - latestNanos < 0)))
                 .findFirst();
     }
 

@@ -219,7 +219,8 @@ record Options(
         return chosen(values, "--faults", known);
     }
 
-    private static <T extends Enum<T>> List<T> chosen(Map<String, String> values, String option, T[] known) {
+    private static <T extends Enum<T>> List<T> chosen(
+            Map<String, String> values, String option, T[] known) {
         String names = values.get(option);
         return names == null
                 ? List.of(known)
@@ -243,7 +244,10 @@ record Options(
     private static Busy busy(Map<String, String> values) {
         List<Product> installed =
                 Arrays.stream(Product.values())
-                        .filter(one -> one == Product.KUMKI || values.containsKey("--" + one.name().toLowerCase(Locale.ROOT)))
+                        .filter(one ->
+                                one == Product.KUMKI
+                                        || values.containsKey(
+                                                "--" + one.name().toLowerCase(Locale.ROOT)))
                         .toList();
         return new Busy(
                 count(values, "--busy"),
@@ -329,7 +333,9 @@ record Options(
             return "Patroni";
         }
         if (busy.flatMap(Busy::release).equals(Optional.of(distribution))) {
-            return Hosts.run(distribution + "/bin/kumki", "--version").strip().replace("kumki", "Kumki");
+            return Hosts.run(distribution + "/bin/kumki", "--version")
+                    .strip()
+                    .replace("kumki", "Kumki");
         }
         return "Kumki"
                 + (mode == Mode.DEFAULT ? "" : ", mode " + mode.name().toLowerCase(Locale.ROOT))

@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kumki.agent.features.warm.WarmSuccessor;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.ControlFileIT;
 import io.kumki.agent.postgres.process.ShutdownListener;
 import io.kumki.agent.postgres.process.StopMode;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
+import io.kumki.common.background.Background;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.ha.model.Divergence;
 import io.kumki.ha.model.LocalServer;
@@ -64,7 +66,17 @@ class MajorsIT {
             ignoresTheUsersTimeouts(pg);
             restarts(pg);
             becomesAStandbyAndIsPromoted(pg);
-            aStandbyTakesOverWithItsLogicalSlot(pg, other);
+            // this takes seconds, so only the oldest and the newest versions do it
+            if (major > 12 && major < 18) {
+                aStandbyTakesOverWithItsLogicalSlot(pg, other, () -> {});
+                return;
+            }
+            WarmSuccessor warm = new WarmSuccessor(pg, other);
+            warm.createTables();
+            aStandbyTakesOverWithItsLogicalSlot(pg, other, warm::standbyReadsWhatIsUsedAndFits);
+            warm.successorReadsNoFileAndWritesNoWal(major);
+            warm.successorCountsItsDeadRowsAgain();
+            warm.analyzeGivesWay();
         }
     }
 
@@ -177,7 +189,8 @@ class MajorsIT {
     }
 
     /** Covers the files of slots, the comparison of WAL, and what a promotion keeps. */
-    private static void aStandbyTakesOverWithItsLogicalSlot(ServerFixture pg, ServerFixture other)
+    private static void aStandbyTakesOverWithItsLogicalSlot(
+            ServerFixture pg, ServerFixture other, Background.Work whileItStreams)
             throws Exception {
         expectDone(pg.server.stop(StopMode.FAST, Optional.of(LIMIT), ShutdownListener.NONE));
         pg.copyTo(other);
@@ -192,6 +205,7 @@ class MajorsIT {
         wanted.put("feed", new PermanentSlot.Logical("postgres", "test_decoding"));
         Upstream primary = pg.upstream(Optional.empty());
         expectDone(other.server.copySlots(primary, wanted, target, LIMIT, new Cancellation()));
+        whileItStreams.run();
         pg.sql("INSERT INTO public.rows VALUES (4711)");
         String end = pg.query("SELECT pg_current_wal_flush_lsn()");
         await().untilAsserted(() ->

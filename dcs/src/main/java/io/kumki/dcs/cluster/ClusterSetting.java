@@ -126,6 +126,9 @@ public enum ClusterSetting {
     REST_MEMBERS_ONLY(
             new Flag(true),
             "a REST API without other protection [takes changes only from members' machines and `kumkictl`](../tasks/security.md#the-rest-api)"),
+    PREWARM(
+            new Flag(true),
+            "a standby that may take over [reads what the primary uses](../options/prewarm.md)"),
     EDITION(new Unsupported(), "a record of Kumki 0.7.0, which the leader removes from etcd"),
     PRIMARY_RACE_BACKOFF(new Unsupported(), "no election waits for it; causes a warning");
 

@@ -54,7 +54,8 @@ public record ClusterSettings(
         CrossSite synchronousCrossSite,
         SortedMap<String, Site> etcdSites,
         boolean dynamicPgHba,
-        boolean restMembersOnly) {
+        boolean restMembersOnly,
+        boolean prewarm) {
 
     /**
      * {@code crash_loop_limit} crashes within {@code crash_loop_window}.
@@ -185,6 +186,7 @@ public record ClusterSettings(
                 (CrossSite) ClusterSetting.SYNCHRONOUS_CROSS_SITE.read(values),
                 SettingType.SiteNames.read(values.get(ClusterSetting.ETCD_SITES.key())),
                 ClusterSetting.DYNAMIC_PG_HBA.flag(values),
-                ClusterSetting.REST_MEMBERS_ONLY.flag(values));
+                ClusterSetting.REST_MEMBERS_ONLY.flag(values),
+                ClusterSetting.PREWARM.flag(values));
     }
 }
