@@ -2,7 +2,7 @@ package io.kumki.agent.chaos;
 
 /** The events of {@link BusyTable}. Each hits a complete cluster under a {@link BusyLoad}. */
 enum BusyFault {
-    DIES_WITH_COLD_STANDBYS("the machine dies, 90 s after the standbys' caches were emptied"),
+    DIES_WITH_COLD_STANDBYS("the machine dies, 150 s after the standbys' caches were emptied"),
     DIES_WITH_LITTLE_WAL("the machine dies, with little WAL"),
     DIES("the machine dies"),
     DIES_IN_BULK_LOAD("the machine dies in a bulk load"),

@@ -11,6 +11,7 @@ enum BusyFigure {
     PROTECTED("Protected, s"),
     REJOINED("Rejoined, s"),
     THROUGHPUT("Throughput, %"),
+    WAL_AFTER("WAL in the first 15 s, MB"),
     ARCHIVE_GAP("Archive gap, s"),
     MISSING_SEGMENTS("Missing segments"),
     WAL("WAL since the checkpoint, MB"),

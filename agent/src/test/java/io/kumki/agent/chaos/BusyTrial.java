@@ -34,7 +34,7 @@ final class BusyTrial {
             "pg_current_wal_lsn() - redo_lsn FROM pg_control_checkpoint()";
 
     /** How long clients read before the machine dies, after the standbys' caches were emptied. */
-    private static final Duration READING = Duration.ofSeconds(90);
+    private static final Duration READING = Duration.ofSeconds(150);
 
     private static final int SECONDS_COMPARED = 10;
 
@@ -177,7 +177,8 @@ final class BusyTrial {
 
     private void measure(BusyLoad load, Client probe, long firstSegment, Runnable endHandicaps)
             throws IOException {
-        long lastSegment = position(cast.primary()) / SEGMENT_BYTES;
+        long lastPosition = position(cast.primary());
+        long lastSegment = lastPosition / SEGMENT_BYTES;
         long session = probe.commits().getLast().session();
         Instant began = Instant.now();
         long beganNanos = System.nanoTime();
@@ -200,6 +201,8 @@ final class BusyTrial {
         if (fault.losesMachine() && fault != BusyFault.SHORT_PARTITION) {
             ChaosCluster.pause(DOWNTIME.minusNanos(System.nanoTime() - resumedNanos));
             if (mix() == BusyLoad.Mix.READS_AT_FULL_SPEED) {
+                long written = position(successor()) - lastPosition;
+                put(BusyFigure.WAL_AFTER, written / MB);
                 noteThroughput(load, began, began.plusNanos(resumedNanos - beganNanos));
                 load.close(); // it would slow the rejoin down, which this event isn't about
             }
@@ -328,6 +331,14 @@ final class BusyTrial {
             }
             System.out.printf("the moment before the failover is restored, up to %s%n", last);
         };
+    }
+
+    private ChaosNode successor() {
+        return watches.entrySet().stream()
+                .filter(watch -> watch.getValue().primary.holds())
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("the new primary is gone"))
+                .getKey();
     }
 
     private void awaitPromotion() {

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Analyzes the tables whose changes autovacuum can't know, one at a time. That counts their dead
  * rows again, so autovacuum then vacuums those that need it.
  *
- * @param wanted the pass ends before the next table if this is false
+ * @param wanted the pass ends as soon as this is false
  */
 record AnalyzePass(Target server, Path dataDir, BooleanSupplier wanted) {
 
@@ -63,7 +63,7 @@ record AnalyzePass(Target server, Path dataDir, BooleanSupplier wanted) {
      */
     private static final String GIVE_WAY =
             """
-            SELECT pg_cancel_backend(own.pid) FROM pg_stat_get_activity(?) own WHERE EXISTS (
+            SELECT pg_cancel_backend(own.pid) FROM pg_stat_get_activity(?) own WHERE NOT ? OR EXISTS (
               SELECT FROM pg_locks other WHERE CASE
                 WHEN other.granted THEN classid = 'pg_database'::regclass AND objid = own.datid AND mode IN ('ShareLock', 'AccessExclusiveLock')
                 ELSE own.pid = ANY (pg_blocking_pids(other.pid)) END)
@@ -77,7 +77,11 @@ record AnalyzePass(Target server, Path dataDir, BooleanSupplier wanted) {
                 try {
                     tried += runIn(server.to(database), watch);
                 } catch (SQLException e) {
-                    Obstacles.passOver(database, e);
+                    LOG.atWarn()
+                            .addKeyValue("database", database)
+                            .addKeyValue("error", Sql.message(e))
+                            .log(
+                                    "can't restore autovacuum's counters in a database; run ANALYZE there if this repeats");
                     tried++;
                 }
             }
@@ -119,7 +123,7 @@ record AnalyzePass(Target server, Path dataDir, BooleanSupplier wanted) {
     }
 
     /** PostgreSQL runs the functions of the table's indexes as its owner. */
-    private static void analyze(Target database, RelationFiles table, Connection watch)
+    private void analyze(Target database, RelationFiles table, Connection watch)
             throws SQLException, InterruptedException {
         try (Connection connection = PgConnections.open(database, LIMIT)) {
             Sql.execute(connection, GENTLY);
@@ -138,7 +142,7 @@ record AnalyzePass(Target server, Path dataDir, BooleanSupplier wanted) {
                                 Sql.execute(connection, "ANALYZE (SKIP_LOCKED) " + name);
                             });
             for (Thread.sleep(PAUSE); !done.isComplete(); Thread.sleep(PAUSE)) {
-                Sql.execute(watch, GIVE_WAY, pid);
+                Sql.execute(watch, GIVE_WAY, pid, wanted.getAsBoolean());
             }
             if (done.failed()) {
                 LOG.atInfo()

@@ -6,7 +6,6 @@ import io.kumki.agent.postgres.sql.PgConnections.Target;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
 import io.kumki.dcs.cluster.ClusterSettings.SynchronousMode;
-import io.kumki.dcs.cluster.Durations;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.ha.history.Following;
 import io.kumki.ha.model.LocalServer.Answer;
@@ -24,7 +23,8 @@ public final class Prewarm implements Companion {
     /** A new primary's statistics show little at first, and the members are busy following it. */
     private static final Duration SETTLING = Duration.ofMinutes(1);
 
-    private static final Duration INTERVAL = Duration.ofSeconds(20);
+    /** With 200,000 relations, a round costs the primary about 0.3 s of CPU time. */
+    private static final Duration INTERVAL = Duration.ofSeconds(30);
 
     /** After a failure, and while the primary writes no WAL. Its clients may still be reading. */
     private static final Duration RARELY = Duration.ofMinutes(15);
@@ -73,7 +73,7 @@ public final class Prewarm implements Companion {
             rounds.makeDue();
         }
         boolean rarely = s.position().equals(atLastRound) || rounds.failed();
-        if (rounds.isDue(Durations.longer(rarely ? RARELY : INTERVAL, warming.rest()))) {
+        if (rounds.isDue(rarely ? RARELY : INTERVAL)) {
             atLastRound = s.position();
             start(warming, configuration.get(), primary.orElseThrow());
         }
@@ -91,6 +91,7 @@ public final class Prewarm implements Companion {
                         && standby.position().bytesBeyond(standby.replayedLsn())
                                 <= MOST_UNREPLAYED_BYTES
                         && s.ongoing().isEmpty()
+                        && s.cluster().procedure().isEmpty()
                         && !s.paused();
         return s.settings().prewarm() && likely && atEase && !s.self().tags().nofailover()
                 ? Following.leader(s.self(), s.cluster())

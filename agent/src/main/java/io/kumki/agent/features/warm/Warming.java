@@ -7,6 +7,8 @@ import io.kumki.common.sql.Sql;
 import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.SeekableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -54,16 +56,16 @@ final class Warming {
     /** Pages may be evicted, so all is read again after this time and ten times the reading's. */
     private static final Duration STAYS_WARM = Duration.ofMinutes(15);
 
-    /** The looks at the primary take at most a hundredth of the time. */
-    private static final int REST_PER_LOOK = 100;
-
     private final LongSupplier nanoClock;
     private final BooleanSupplier wanted;
     private final RelationUse onPrimary = new RelationUse();
     private final RelationUse here = new RelationUse();
     private final Map<Path, Long> warmBytes = new HashMap<>();
+
+    /** Where the reading of each relation continues after an interruption. */
+    private final Map<Path, Long> nextBlock = new HashMap<>();
+
     private long coldAtNanos;
-    private volatile Duration rest = Duration.ZERO;
 
     /**
      * @param wanted a round ends as soon as this is false
@@ -74,27 +76,18 @@ final class Warming {
         this.coldAtNanos = nanoClock.getAsLong();
     }
 
-    /** The least time between two rounds that spares the primary. Thread-safe. */
-    Duration rest() {
-        return rest;
-    }
-
     /** Blocks, and returns how many bytes it has read. */
     long round(Target primary, Target local, Path dataDir)
             throws SQLException, IOException, InterruptedException {
         long beganNanos = nanoClock.getAsLong();
         if (beganNanos - coldAtNanos >= 0) {
             warmBytes.clear();
+            nextBlock.clear();
             coldAtNanos = beganNanos + STAYS_WARM.toNanos();
         }
         long read = 0;
         try {
-            List<Use> cold;
-            try {
-                cold = coldOnes(onPrimary.look(primary, dataDir));
-            } finally {
-                rest = since(beganNanos).multipliedBy(REST_PER_LOOK);
-            }
+            List<Use> cold = coldOnes(onPrimary.look(primary, dataDir));
             read = cold.isEmpty() ? 0 : readWhatFits(cold, local, dataDir);
         } catch (SQLException e) {
             Obstacles.passOver(primary.database(), e);
@@ -120,15 +113,18 @@ final class Warming {
 
     private long readWhatFits(List<Use> cold, Target local, Path dataDir)
             throws SQLException, IOException, InterruptedException {
+        long room = bufferBytes(local) * PERCENT_OF_BUFFERS / 100 - sum(warmBytes);
+        if (cold.stream().mapToLong(Use::bytes).min().orElseThrow() > room) {
+            return 0;
+        }
         // what this standby's own readers use keeps its room
-        Map<Path, Long> taken = new HashMap<>(warmBytes);
-        for (Use use : here.look(local, dataDir)) {
-            taken.putIfAbsent(
+        Map<Path, Long> taken = new HashMap<>();
+        for (Use use : coldOnes(here.look(local, dataDir))) {
+            taken.put(
                     use.files().first(),
                     Math.min(use.bytes(), use.reads() * use.files().pageBytes()));
         }
-        long room = bufferBytes(local) * PERCENT_OF_BUFFERS / 100;
-        room -= taken.values().stream().mapToLong(Long::longValue).sum();
+        room -= sum(taken);
         long read = 0;
         for (Use use : cold) {
             long more = use.bytes() - taken.getOrDefault(use.files().first(), 0L);
@@ -139,6 +135,10 @@ final class Warming {
             }
         }
         return read;
+    }
+
+    private static long sum(Map<Path, Long> bytes) {
+        return bytes.values().stream().mapToLong(Long::longValue).sum();
     }
 
     private static long bufferBytes(Target local) throws SQLException {
@@ -156,12 +156,18 @@ final class Warming {
         try (Connection connection =
                 PgConnections.open(local.to(use.database()), RelationUse.LIMIT)) {
             Sql.execute(connection, "SET lock_timeout = '1ms'");
-            long block = 0;
+            long block = nextBlock.getOrDefault(files.first(), 0L);
+            long segmentStart = 0;
             for (Path segment : files.segments()) {
-                try (InputStream in = Files.newInputStream(segment)) {
-                    for (int pages = 1; pages > 0 && wanted.getAsBoolean(); block += pages) {
+                try (SeekableByteChannel file = Files.newByteChannel(segment)) {
+                    file.position(Math.max(0, block * files.pageBytes() - segmentStart));
+                    InputStream in = Channels.newInputStream(file);
+                    for (int pages = 1; pages > 0 && wanted.getAsBoolean(); ) {
                         pages = readPiece(files, in, block, connection);
+                        block += pages;
+                        nextBlock.put(files.first(), block);
                     }
+                    segmentStart += file.size();
                 }
             }
             return wanted.getAsBoolean();
