@@ -81,7 +81,9 @@ final class BusyData {
         ask(primary, "GRANT ALL ON ALL TABLES IN SCHEMA public TO app; CREATE EXTENSION amcheck");
         // Real rows are older than the last 32 transactions. For those, a standby sets no hint bit
         // until it has written a page, and one that holds all data in its buffers rarely does.
-        ask(primary, "DO $$ BEGIN FOR i IN 1..32 LOOP PERFORM txid_current(); COMMIT; END LOOP; END $$");
+        ask(
+                primary,
+                "DO $$ BEGIN FOR i IN 1..32 LOOP PERFORM txid_current(); COMMIT; END LOOP; END $$");
     }
 
     /** Adds empty tables. Most are in copies of one database, because that is much faster. */

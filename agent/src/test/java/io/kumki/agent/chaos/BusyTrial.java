@@ -409,9 +409,13 @@ final class BusyTrial {
     /** Patroni doesn't end the sessions that outlive their postmaster, so it may need a reboot. */
     private void rebootIfStuck(AtomicLong activeNanos) {
         String host = cast.primary().name;
+        List<Long> repairs =
+                cluster.hosts.processes(host).stream()
+                        .filter(pid -> REPAIRS.matcher(Hosts.read(pid, "cmdline")).find())
+                        .toList();
         ChaosCluster.pause(Duration.ofSeconds(1));
-        if (cluster.hosts.processes(host).stream()
-                .anyMatch(pid -> REPAIRS.matcher(Hosts.read(pid, "cmdline")).find())) {
+        // a crash recovery that fails at once is repeated indefinitely
+        if (!repairs.stream().allMatch(Hosts::hasEnded)) {
             activeNanos.set(System.nanoTime());
         } else if (System.nanoTime() - activeNanos.get() > STUCK.toNanos()) {
             System.out.println(host + " doesn't rejoin, and is rebooted");
