@@ -20,12 +20,12 @@ class WhenToWarmTest {
     }
 
     private static Situations synchronous(String standby) {
-        return Situations.standby().set("synchronous_mode", true).sync(0, "n2", standby);
+        return Situations.standby().set("synchronous_mode", true).sync(0, "n1", standby);
     }
 
     static Stream<Arguments> members() {
         return Stream.of(
-                argumentSet("the synchronous standby", synchronous("n1"), true),
+                argumentSet("the synchronous standby", synchronous("n2"), true),
                 argumentSet("another standby", synchronous("n3"), false),
                 argumentSet("any standby of an asynchronous cluster", asynchronous(), true),
                 argumentSet("turned off", asynchronous().set("prewarm", false), false),
