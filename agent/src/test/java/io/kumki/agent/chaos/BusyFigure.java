@@ -43,11 +43,10 @@ enum BusyFigure {
         }
         double[] sorted = Arrays.stream(values).sorted().toArray();
         int last = sorted.length - 1;
-        return String.format(
-                Locale.ROOT,
-                last == 0 ? "%.1f" : "%.1f (%.1f to %.1f)",
-                (sorted[last / 2] + sorted[sorted.length / 2]) / 2,
-                sorted[0],
-                sorted[last]);
+        double median = (sorted[last / 2] + sorted[sorted.length / 2]) / 2;
+        return last == 0
+                ? String.format(Locale.ROOT, "%.1f", median)
+                : String.format(
+                        Locale.ROOT, "%.1f (%.1f to %.1f)", median, sorted[0], sorted[last]);
     }
 }
