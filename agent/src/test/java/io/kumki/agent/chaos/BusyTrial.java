@@ -34,7 +34,7 @@ final class BusyTrial {
             "pg_current_wal_lsn() - redo_lsn FROM pg_control_checkpoint()";
 
     /** How long clients read before the machine dies, after the standbys' caches were emptied. */
-    private static final Duration READING = Duration.ofSeconds(90);
+    private static final Duration READING = Duration.ofSeconds(150);
 
     private static final int SECONDS_COMPARED = 10;
 
@@ -177,7 +177,8 @@ final class BusyTrial {
 
     private void measure(BusyLoad load, Client probe, long firstSegment, Runnable endHandicaps)
             throws IOException {
-        long lastSegment = position(cast.primary()) / SEGMENT_BYTES;
+        long lastPosition = position(cast.primary());
+        long lastSegment = lastPosition / SEGMENT_BYTES;
         long session = probe.commits().getLast().session();
         Instant began = Instant.now();
         long beganNanos = System.nanoTime();
@@ -200,6 +201,8 @@ final class BusyTrial {
         if (fault.losesMachine() && fault != BusyFault.SHORT_PARTITION) {
             ChaosCluster.pause(DOWNTIME.minusNanos(System.nanoTime() - resumedNanos));
             if (mix() == BusyLoad.Mix.READS_AT_FULL_SPEED) {
+                long written = position(successor()) - lastPosition;
+                put(BusyFigure.WAL_AFTER, written / MB);
                 noteThroughput(load, began, began.plusNanos(resumedNanos - beganNanos));
                 load.close(); // it would slow the rejoin down, which this event isn't about
             }
@@ -330,6 +333,14 @@ final class BusyTrial {
         };
     }
 
+    private ChaosNode successor() {
+        return watches.entrySet().stream()
+                .filter(watch -> watch.getValue().primary.holds())
+                .findFirst()
+                .orElseThrow(() -> new IllegalStateException("the new primary is gone"))
+                .getKey();
+    }
+
     private void awaitPromotion() {
         ChaosCluster.require(
                 "a promotion",
@@ -398,9 +409,13 @@ final class BusyTrial {
     /** Patroni doesn't end the sessions that outlive their postmaster, so it may need a reboot. */
     private void rebootIfStuck(AtomicLong activeNanos) {
         String host = cast.primary().name;
+        List<Long> repairs =
+                cluster.hosts.processes(host).stream()
+                        .filter(pid -> REPAIRS.matcher(Hosts.read(pid, "cmdline")).find())
+                        .toList();
         ChaosCluster.pause(Duration.ofSeconds(1));
-        if (cluster.hosts.processes(host).stream()
-                .anyMatch(pid -> REPAIRS.matcher(Hosts.read(pid, "cmdline")).find())) {
+        // a crash recovery that fails at once is repeated indefinitely
+        if (!repairs.stream().allMatch(Hosts::hasEnded)) {
             activeNanos.set(System.nanoTime());
         } else if (System.nanoTime() - activeNanos.get() > STUCK.toNanos()) {
             System.out.println(host + " doesn't rejoin, and is rebooted");
