@@ -1,20 +1,25 @@
 package io.kumki.ctl.output;
 
-import java.util.ArrayList;
+import com.github.difflib.DiffUtils;
+import com.github.difflib.UnifiedDiffUtils;
+import com.github.difflib.algorithm.Change;
+import com.github.difflib.algorithm.DiffAlgorithmListener;
+import com.github.difflib.patch.DeltaType;
+import com.github.difflib.patch.Patch;
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 
-/**
- * The unified difference of two texts with 3 lines of context.
- *
- * <p>Steps: the longest common subsequence of lines gives an edit script; edits closer than two
- * contexts share a hunk. Quadratic in the number of differing lines, which a dynamic configuration
- * keeps small.
- */
+/** The unified difference of two texts with 3 lines of context, as patronictl prints it. */
 public final class UnifiedDiff {
 
     private static final int CONTEXT = 3;
 
-    private record Edit(char sign, String line) {}
+    /**
+     * The search for the shortest difference takes time and memory by the square of the changed
+     * lines. Beyond this many, everything from the first change to the last is shown as replaced.
+     */
+    private static final int MAX_SEARCHED_LINES = 2_000;
 
     private UnifiedDiff() {}
 
@@ -22,84 +27,56 @@ public final class UnifiedDiff {
      * The lines of the difference, with the headers {@code --- } and {@code +++ }; none if equal.
      */
     public static List<String> lines(String before, String after) {
-        List<Edit> edits = edits(split(before), split(after));
-        List<String> out = new ArrayList<>();
-        int at = 0;
-        while (true) {
-            int first = nextChange(edits, at);
-            if (first == edits.size()) {
-                return out;
-            }
-            int last = first;
-            for (int next = nextChange(edits, last + 1);
-                    next < edits.size() && next - last <= 2 * CONTEXT + 1;
-                    next = nextChange(edits, last + 1)) {
-                last = next;
-            }
-            if (out.isEmpty()) {
-                out.add("--- ");
-                out.add("+++ ");
-            }
-            int from = Math.max(first - CONTEXT, 0);
-            int to = Math.min(last + CONTEXT + 1, edits.size());
-            addHunk(edits, from, to, out);
-            at = last + 1;
+        List<String> old = before.lines().toList();
+        Patch<String> patch = patch(old, after.lines().toList());
+        return UnifiedDiffUtils.generateUnifiedDiff("", "", old, patch, CONTEXT).stream()
+                .map(line -> line.startsWith("@@") ? shortRanges(line) : line)
+                .toList();
+    }
+
+    /** GNU's form omits a length of 1, and an empty text begins at line 0. */
+    private static String shortRanges(String header) {
+        return header.replace(",1 ", " ").replaceAll("([-+])1,0 ", "$10,0 ");
+    }
+
+    private static Patch<String> patch(List<String> before, List<String> after) {
+        try {
+            return DiffUtils.diff(before, after, new SearchLimit());
+        } catch (CancellationException _) {
+            int head = equalLines(before, after);
+            int tail =
+                    equalLines(
+                            before.subList(head, before.size()).reversed(),
+                            after.subList(head, after.size()).reversed());
+            Change all =
+                    new Change(
+                            DeltaType.CHANGE,
+                            head,
+                            before.size() - tail,
+                            head,
+                            after.size() - tail);
+            return Patch.generate(before, after, List.of(all));
         }
     }
 
-    private static List<String> split(String text) {
-        return text.isEmpty() ? List.of() : text.lines().toList();
+    /** How many lines at the start of both lists are equal. */
+    private static int equalLines(List<String> a, List<String> b) {
+        int mismatch = Arrays.mismatch(a.toArray(), b.toArray());
+        return mismatch < 0 ? a.size() : mismatch;
     }
 
-    private static int nextChange(List<Edit> edits, int from) {
-        int i = from;
-        while (i < edits.size() && edits.get(i).sign() == ' ') {
-            i++;
-        }
-        return i;
-    }
+    private static final class SearchLimit implements DiffAlgorithmListener {
+        @Override
+        public void diffStart() {}
 
-    private static void addHunk(List<Edit> edits, int from, int to, List<String> out) {
-        long oldStart = edits.subList(0, from).stream().filter(e -> e.sign() != '+').count();
-        long newStart = edits.subList(0, from).stream().filter(e -> e.sign() != '-').count();
-        List<Edit> hunk = edits.subList(from, to);
-        long oldLines = hunk.stream().filter(e -> e.sign() != '+').count();
-        long newLines = hunk.stream().filter(e -> e.sign() != '-').count();
-        out.add("@@ -" + range(oldStart, oldLines) + " +" + range(newStart, newLines) + " @@");
-        hunk.forEach(edit -> out.add(edit.sign() + edit.line()));
-    }
-
-    private static String range(long start, long length) {
-        if (length == 1) {
-            return Long.toString(start + 1);
-        }
-        return (length == 0 ? start : start + 1) + "," + length;
-    }
-
-    private static List<Edit> edits(List<String> a, List<String> b) {
-        int[][] common = new int[a.size() + 1][b.size() + 1];
-        for (int i = a.size() - 1; i >= 0; i--) {
-            for (int j = b.size() - 1; j >= 0; j--) {
-                common[i][j] =
-                        a.get(i).equals(b.get(j))
-                                ? common[i + 1][j + 1] + 1
-                                : Math.max(common[i + 1][j], common[i][j + 1]);
+        @Override
+        public void diffStep(int changedLines, int allLines) {
+            if (changedLines > MAX_SEARCHED_LINES) {
+                throw new CancellationException();
             }
         }
-        List<Edit> edits = new ArrayList<>();
-        int i = 0;
-        int j = 0;
-        while (i < a.size() || j < b.size()) {
-            if (i < a.size() && j < b.size() && a.get(i).equals(b.get(j))) {
-                edits.add(new Edit(' ', a.get(i)));
-                i++;
-                j++;
-            } else if (j == b.size() || (i < a.size() && common[i + 1][j] >= common[i][j + 1])) {
-                edits.add(new Edit('-', a.get(i++)));
-            } else {
-                edits.add(new Edit('+', b.get(j++)));
-            }
-        }
-        return edits;
+
+        @Override
+        public void diffEnd() {}
     }
 }

@@ -59,5 +59,36 @@ class UnifiedDiffTest {
                 .containsExactly("--- ", "+++ ", "@@ -1 +1 @@", "-a", "+b");
         assertThat(UnifiedDiff.lines("", "b\n"))
                 .containsExactly("--- ", "+++ ", "@@ -0,0 +1 @@", "+b");
+        assertThat(UnifiedDiff.lines("a\n", ""))
+                .containsExactly("--- ", "+++ ", "@@ -1 +0,0 @@", "-a");
+    }
+
+    @Test
+    void distant_changes_in_a_long_text_stay_short() {
+        String before = numbers(80_000);
+        assertThat(UnifiedDiff.lines(before, "first\n" + before + "last\n"))
+                .filteredOn(line -> !line.startsWith(" "))
+                .containsExactly(
+                        "--- ",
+                        "+++ ",
+                        "@@ -1,3 +1,4 @@",
+                        "+first",
+                        "@@ -79998,3 +79999,4 @@",
+                        "+last");
+    }
+
+    @Test
+    void thousands_of_changes_are_shown_as_one_replacement() {
+        String head = "a\nb\nc\nd\n";
+        String middle = numbers(80_000);
+        assertThat(
+                        UnifiedDiff.lines(
+                                head + middle + head, head + middle.replace("\n", "x\n") + head))
+                .hasSize(3 + 3 + 2 * 80_000 + 3)
+                .startsWith("--- ", "+++ ", "@@ -2,80006 +2,80006 @@", " b", " c", " d", "-1")
+                .endsWith("+80000x", " a", " b", " c");
+        assertThat(UnifiedDiff.lines(head, head + middle))
+                .hasSize(3 + 3 + 80_000)
+                .startsWith("--- ", "+++ ", "@@ -2,3 +2,80003 @@", " b", " c", " d", "+1");
     }
 }
