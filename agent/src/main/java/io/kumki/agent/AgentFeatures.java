@@ -42,6 +42,7 @@ import io.kumki.agent.features.roles.RoleListener;
 import io.kumki.agent.features.roles.RunningRequests;
 import io.kumki.agent.features.subscriptions.PromotionHold;
 import io.kumki.agent.features.subscriptions.Subscriptions;
+import io.kumki.agent.host.HeapTrimmer;
 import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.names.MemberHosts;
 import io.kumki.agent.node.Companion;
@@ -170,6 +171,7 @@ final class AgentFeatures {
      * primary comes first. An entry is empty if the configuration has no use for it.
      */
     private List<Optional<? extends Companion>> inOrder() {
+        HeapTrimmer heap = new HeapTrimmer(clock.nanos());
         return List.of(
                 always(balancers),
                 always(pooler),
@@ -205,7 +207,8 @@ final class AgentFeatures {
                 always(backups::afterTurn),
                 always(dumps::afterTurn),
                 image.<Companion>map(duties -> duties::afterTurn),
-                always(certificates));
+                always(certificates),
+                always(_ -> heap.trimIfGrown(clock.nanos())));
     }
 
     private static Optional<Companion> always(Companion feature) {
