@@ -1,7 +1,6 @@
 package io.kumki.config;
 
 import io.kumki.dcs.json.ConfigSize;
-import java.io.StringReader;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
@@ -18,17 +17,19 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.yaml.snakeyaml.DumperOptions;
 import org.yaml.snakeyaml.LoaderOptions;
-import org.yaml.snakeyaml.Yaml;
+import org.yaml.snakeyaml.composer.Composer;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 import org.yaml.snakeyaml.error.MarkedYAMLException;
+import org.yaml.snakeyaml.events.CollectionEndEvent;
+import org.yaml.snakeyaml.events.CollectionStartEvent;
 import org.yaml.snakeyaml.events.Event;
 import org.yaml.snakeyaml.events.NodeEvent;
 import org.yaml.snakeyaml.nodes.MappingNode;
 import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.Tag;
-import org.yaml.snakeyaml.representer.Representer;
+import org.yaml.snakeyaml.parser.ParserImpl;
+import org.yaml.snakeyaml.reader.StreamReader;
 import org.yaml.snakeyaml.resolver.Resolver;
 
 /**
@@ -50,17 +51,34 @@ public final class YamlReader {
     /** Keys and values. */
     public static final int MAX_NODES = 40_000;
 
-    private static final int MAX_DEPTH = 50;
+    /**
+     * The limit for a dynamic configuration. Its YAML is longer than its JSON, because each value
+     * has an indented line.
+     */
+    public static final int MAX_DYNAMIC_CHARACTERS = 2 * ConfigSize.MAX_BYTES;
+
     private static final int MAX_ALIASES = 50;
 
     public static final String TOO_MANY_NODES =
             "has more than %,d keys and values, which is the agent's limit".formatted(MAX_NODES);
 
-    private final int maxNodes;
-    private int nodes;
+    private record Limits(int characters, int nodes, String tooMany) {}
 
-    private YamlReader(int maxNodes) {
-        this.maxNodes = maxNodes;
+    private final Limits limits;
+    private int nodes;
+    private long characters;
+
+    private YamlReader(Limits limits) {
+        this.limits = limits;
+    }
+
+    /** Ends the reading from inside the library. Its message is like the next class's. */
+    private static final class LimitException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        LimitException(String message) {
+            super(message);
+        }
     }
 
     /** A key that one mapping has twice. The last one counts. */
@@ -81,40 +99,38 @@ public final class YamlReader {
      */
     public static @Nullable Object parseDynamic(String text, Consumer<DuplicateKey> duplicates)
             throws InvalidYamlException {
+        String tooMany =
+                "is too large: members take at most %,d values".formatted(ConfigSize.MAX_VALUES);
         return parse(
                 text,
                 duplicates,
-                2 * ConfigSize.MAX_VALUES,
-                "is too large: members take at most %,d values".formatted(ConfigSize.MAX_VALUES));
+                new Limits(MAX_DYNAMIC_CHARACTERS, 2 * ConfigSize.MAX_VALUES, tooMany));
     }
 
     /** The one document in {@code text}; null if it is empty. */
     public static @Nullable Object parse(String text, Consumer<DuplicateKey> duplicates)
             throws InvalidYamlException {
-        return parse(text, duplicates, MAX_NODES, TOO_MANY_NODES);
+        return parse(text, duplicates, new Limits(MAX_CHARACTERS, MAX_NODES, TOO_MANY_NODES));
     }
 
     private static @Nullable Object parse(
-            String text, Consumer<DuplicateKey> duplicates, int maxNodes, String tooMany)
+            String text, Consumer<DuplicateKey> duplicates, Limits limits)
             throws InvalidYamlException {
+        if (text.length() > limits.characters()) {
+            throw new InvalidYamlException(
+                    "is too large: it may have at most %,d characters"
+                            .formatted(limits.characters()));
+        }
         LoaderOptions options = new LoaderOptions();
-        options.setAllowDuplicateKeys(true);
-        options.setWarnOnDuplicateKeys(false);
         options.setMaxAliasesForCollections(MAX_ALIASES);
-        options.setNestingDepthLimit(MAX_DEPTH);
-        options.setCodePointLimit(MAX_CHARACTERS);
         try {
-            if (text.length() > 2 * maxNodes && hasTooManyNodes(text, options, maxNodes)) {
-                throw new InvalidYamlException(tooMany);
-            }
-            Yaml yaml =
-                    new Yaml(
-                            new WatchfulConstructor(options, duplicates),
-                            new Representer(new DumperOptions()),
-                            new DumperOptions(),
-                            options,
-                            new DatesAsText());
-            return new YamlReader(maxNodes).plain(yaml.load(text), 0);
+            var constructor = new WatchfulConstructor(options, duplicates);
+            constructor.setComposer(
+                    new Composer(
+                            new LimitedParser(text, options, limits), new DatesAsText(), options));
+            return new YamlReader(limits).plain(constructor.getSingleData(Object.class), 0);
+        } catch (LimitException e) {
+            throw new InvalidYamlException(String.valueOf(e.getMessage()));
         } catch (MarkedYAMLException e) {
             String where =
                     e.getProblemMark() == null
@@ -132,15 +148,34 @@ public final class YamlReader {
         }
     }
 
-    /** Looks at the text piece by piece, so that it needs no memory. */
-    private static boolean hasTooManyNodes(String text, LoaderOptions options, int maxNodes) {
-        int count = 0;
-        for (Event event : new Yaml(options).parse(new StringReader(text))) {
-            if (event instanceof NodeEvent && ++count > maxNodes) {
-                return true;
-            }
+    /** Stops at the first node beyond a limit, so the rest of the text costs nothing. */
+    private static final class LimitedParser extends ParserImpl {
+        private final Limits limits;
+        private int nodes;
+        private int depth;
+
+        LimitedParser(String text, LoaderOptions options, Limits limits) {
+            super(new StreamReader(text), options);
+            this.limits = limits;
         }
-        return false;
+
+        @Override
+        public Event getEvent() {
+            Event event = super.getEvent();
+            if (event instanceof NodeEvent && ++nodes > limits.nodes()) {
+                throw new LimitException(limits.tooMany());
+            }
+            if (event instanceof CollectionEndEvent) {
+                depth--;
+            } else if (event instanceof CollectionStartEvent && ++depth > ConfigSize.MAX_DEPTH) {
+                throw new LimitException(
+                        "%s in line %d: use fewer mappings and lists inside each other"
+                                .formatted(
+                                        ConfigSize.tooDeep(ConfigSize.MAX_DEPTH),
+                                        event.getStartMark().getLine() + 1));
+            }
+            return event;
+        }
     }
 
     private static final class DatesAsText extends Resolver {
@@ -160,6 +195,8 @@ public final class YamlReader {
         WatchfulConstructor(LoaderOptions options, Consumer<DuplicateKey> duplicates) {
             super(options);
             this.duplicates = duplicates;
+            setAllowDuplicateKeys(true);
+            setWarnOnDuplicateKeys(false);
         }
 
         /** Called for each mapping, before others are merged into it. */
@@ -205,19 +242,23 @@ public final class YamlReader {
     }
 
     private @Nullable Object plain(@Nullable Object node, int depth) {
-        if (depth > MAX_DEPTH || ++nodes > maxNodes) {
-            throw new IllegalArgumentException(
-                    "nested deeper than "
-                            + MAX_DEPTH
-                            + " levels or unfolds to more than "
-                            + maxNodes
-                            + " values (an alias inside its own anchor?)");
+        characters += node instanceof String text ? text.length() : 0;
+        if (depth > ConfigSize.MAX_DEPTH
+                || ++nodes > limits.nodes()
+                || characters > MAX_DYNAMIC_CHARACTERS) {
+            throw new LimitException(
+                    "unfolds to more than %d levels, %,d values or %,d characters: use fewer aliases, and none inside its own anchor"
+                            .formatted(
+                                    ConfigSize.MAX_DEPTH, limits.nodes(), MAX_DYNAMIC_CHARACTERS));
         }
         return switch (node) {
             case Map<?, ?> map -> {
                 Map<String, @Nullable Object> copy = new LinkedHashMap<>();
                 for (Map.Entry<?, ?> entry : map.entrySet()) {
-                    copy.put(String.valueOf(entry.getKey()), plain(entry.getValue(), depth + 1));
+                    // a key can be an alias too, so it counts as well
+                    copy.put(
+                            String.valueOf(plain(entry.getKey(), depth + 1)),
+                            plain(entry.getValue(), depth + 1));
                 }
                 yield copy;
             }

@@ -1845,7 +1845,7 @@ components:
         text/html:
           schema: {type: string}
     LargeBody:
-      description: the body is larger than 1 MiB
+      description: the body has more than 1 MiB, 40,000 values or 50 levels
       content:
         text/html:
           schema: {type: string}

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -61,6 +62,29 @@ class ConfigSourcesTest {
         Files.writeString(file, "a: [" + "0,".repeat(30_000) + "0]");
         Files.writeString(directory.resolve("o.yml"), "b: [" + "0,".repeat(30_000) + "0]");
         assertThatThrownBy(() -> load(directory)).hasMessageContaining("40,000 keys");
+    }
+
+    @Test
+    void takesFiftyLevelsAndNoMore() throws Exception {
+        assertThat(tree("a: " + "[".repeat(49) + "1" + "]".repeat(49))).containsKey("a");
+        for (String text :
+                List.of(
+                        "[".repeat(50),
+                        "[".repeat(100_000),
+                        "{a: ".repeat(100_000),
+                        "- ".repeat(100_000))) {
+            assertThatThrownBy(() -> tree("a:\n  " + text))
+                    .hasMessageContaining("is nested more than 50 levels deep in line 2");
+        }
+    }
+
+    @Test
+    void refusesALongTextThatAliasesRepeatAsValuesOrKeys() {
+        String anchor = "a: &a " + "x".repeat(100_000) + "\n";
+        for (String use : List.of("b: [%s]", "? [%s]\n: b")) {
+            assertThatThrownBy(() -> tree(anchor + use.formatted("*a,".repeat(30_000))))
+                    .hasMessageContaining("unfolds");
+        }
     }
 
     @Test

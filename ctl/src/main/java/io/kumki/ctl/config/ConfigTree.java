@@ -1,6 +1,8 @@
 package io.kumki.ctl.config;
 
+import io.kumki.ctl.console.CtlException;
 import io.kumki.dcs.json.ConfigPatch;
+import io.kumki.dcs.json.ConfigSize;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -25,11 +27,20 @@ public final class ConfigTree {
     /**
      * Sets one value. The path is split at dots; below {@code postgresql.parameters} the rest is
      * one name. Parents are made; null removes, and with it every mapping that it leaves empty.
+     *
+     * @throws CtlException if the path and the value together are nested too deep
      */
     public static Map<String, @Nullable Object> set(
             Map<String, ? extends @Nullable Object> base, String path, @Nullable Object value) {
+        List<String> segments = segments(path);
+        if (segments.size() + ConfigSize.depth(value) > ConfigSize.MAX_DEPTH) {
+            throw new CtlException(
+                    "Nothing was changed: the setting below '%s' %s. Use a path with fewer dots, or a flatter value"
+                            .formatted(
+                                    segments.getFirst(), ConfigSize.tooDeep(ConfigSize.MAX_DEPTH)));
+        }
         Map<String, @Nullable Object> copy = new LinkedHashMap<>(base);
-        set(copy, segments(path), value);
+        set(copy, segments, value);
         return copy;
     }
 

@@ -4,6 +4,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.io.Reader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
@@ -141,17 +142,22 @@ public final class Console {
         }
     }
 
-    /** The rest of standard input. */
-    public String readAll() {
+    /** The rest of standard input, cut off after {@code maxCharacters}. */
+    public String read(int maxCharacters) {
         try {
-            StringBuilder text = new StringBuilder();
-            for (int c = in.read(); c >= 0; c = in.read()) {
-                text.append((char) c);
-            }
-            return text.toString();
+            return read(in, maxCharacters);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot read standard input", e);
         }
+    }
+
+    /** Leaves the rest unread, so that a huge input can't fill the heap. */
+    public static String read(Reader reader, int maxCharacters) throws IOException {
+        StringBuilder text = new StringBuilder();
+        for (int c; text.length() < maxCharacters && (c = reader.read()) >= 0; ) {
+            text.append((char) c);
+        }
+        return text.toString();
     }
 
     private String ask(String prompt) {

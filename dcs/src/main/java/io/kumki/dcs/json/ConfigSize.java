@@ -2,11 +2,15 @@ package io.kumki.dcs.json;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import io.kumki.dcs.cluster.ClusterSettings;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * How large a dynamic configuration may be. Each member keeps it in memory several times over, as
@@ -21,15 +25,20 @@ public final class ConfigSize {
     /** Texts, numbers, mappings and lists; the names of keys aren't counted. */
     public static final int MAX_VALUES = 40_000;
 
+    /** Mappings and lists inside each other, in a file, a request's body or a new setting. */
+    public static final int MAX_DEPTH = 50;
+
+    /**
+     * The same for a configuration that is already stored, because Patroni and earlier releases
+     * accept more. It is the parser's own limit, and the agent's stacks are sized for it.
+     */
+    private static final int MAX_STORED_DEPTH = StreamReadConstraints.DEFAULT_MAX_DEPTH;
+
     /** Each slot also takes memory for its state on the server and for its published position. */
     private static final int MAX_SLOTS = 10_000;
 
     private static final Set<String> SLOT_KEYS =
             Set.of("slots", "permanent_slots", "permanent_replication_slots");
-
-    private static final String ALLOWED =
-            "members take at most %,d bytes as JSON and %,d values"
-                    .formatted(MAX_BYTES, MAX_VALUES);
 
     private ConfigSize() {}
 
@@ -41,12 +50,13 @@ public final class ConfigSize {
     /** Checks a JSON text. Syntax errors are left to the parser to report. */
     public static Optional<String> problem(String json) {
         if (json.length() > MAX_BYTES) {
-            return Optional.of("it has %,d bytes; %s".formatted(json.length(), ALLOWED));
+            return Optional.of(
+                    "it has %,d bytes as JSON; members take at most %,d bytes"
+                            .formatted(json.length(), MAX_BYTES));
         }
         try (JsonParser parser = JsonText.parser(json)) {
-            return hasTooManyValues(parser)
-                    ? Optional.of("it has more than %,d values; %s".formatted(MAX_VALUES, ALLOWED))
-                    : tooManySlots(json);
+            Optional<String> excess = excess(parser, MAX_STORED_DEPTH);
+            return excess.isPresent() ? Optional.of("it " + excess.get()) : tooManySlots(json);
         } catch (IOException notJson) {
             return Optional.empty();
         }
@@ -88,14 +98,48 @@ public final class ConfigSize {
         }
     }
 
-    /** Counts up to the limit without keeping any value. */
-    public static boolean hasTooManyValues(JsonParser parser) throws IOException {
+    /**
+     * Reads up to the first exceeded limit without keeping any value.
+     *
+     * @return the rest of a sentence about the text, such as "has more than 40,000 values"
+     */
+    public static Optional<String> excess(JsonParser parser, int maxDepth) throws IOException {
         int values = 0;
-        for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
-            if ((token.isScalarValue() || token.isStructStart()) && ++values > MAX_VALUES) {
-                return true;
+        try {
+            for (JsonToken token = parser.nextToken();
+                    token != null && parser.getParsingContext().getNestingDepth() <= maxDepth;
+                    token = parser.nextToken()) {
+                if ((token.isScalarValue() || token.isStructStart()) && ++values > MAX_VALUES) {
+                    return Optional.of("has more than %,d values".formatted(MAX_VALUES));
+                }
+            }
+        } catch (StreamConstraintsException e) {
+            if (parser.getParsingContext().getNestingDepth() <= maxDepth) {
+                throw e;
             }
         }
-        return false;
+        return parser.getParsingContext().getNestingDepth() > maxDepth
+                ? Optional.of(tooDeep(maxDepth))
+                : Optional.empty();
+    }
+
+    /** The rest of a sentence about a text or a tree. */
+    public static String tooDeep(int limit) {
+        return "is nested more than %,d levels deep".formatted(limit);
+    }
+
+    /** The levels of mappings and lists in a tree; 0 for any other value. */
+    public static int depth(@Nullable Object tree) {
+        if (tree instanceof Map<?, ?> map) {
+            return depth(map.values());
+        }
+        if (!(tree instanceof Collection<?> items)) {
+            return 0;
+        }
+        int deepest = 0;
+        for (Object item : items) {
+            deepest = Math.max(deepest, depth(item));
+        }
+        return 1 + deepest;
     }
 }

@@ -28,6 +28,9 @@ public final class TagSize {
 
     /** Describes the exceeded limit; empty if the tags fit. */
     public static Optional<String> problem(Map<?, ?> tags) {
+        if (ConfigSize.depth(tags) > ConfigSize.MAX_DEPTH) {
+            return Optional.of("a tag " + ConfigSize.tooDeep(ConfigSize.MAX_DEPTH));
+        }
         int count = 0;
         long characters = 0;
         for (Map.Entry<?, ?> tag : tags.entrySet()) {

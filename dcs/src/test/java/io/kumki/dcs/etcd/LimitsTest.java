@@ -69,6 +69,15 @@ class LimitsTest {
     }
 
     @Test
+    void so_does_a_member_with_a_tag_that_is_nested_too_deep() {
+        String deep = "[".repeat(998) + "]".repeat(998);
+        put("members/self", "{\"tags\":{\"nofailover\":true,\"note\":" + deep + "}}", 1);
+
+        assertThat(view().member(SELF).orElseThrow().tags().values())
+                .containsOnlyKeys("nofailover");
+    }
+
+    @Test
     void a_configuration_may_have_ten_thousand_slots() {
         Map<String, Object> slots = new TreeMap<>();
         IntStream.range(0, 10_000).forEach(i -> slots.put("s" + i, Map.of("type", "physical")));

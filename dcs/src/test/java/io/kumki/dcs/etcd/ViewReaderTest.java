@@ -37,6 +37,18 @@ class ViewReaderTest {
     }
 
     @Test
+    void a_stored_configuration_may_have_a_thousand_levels() {
+        reader.refuseTooLargeConfig(Map.of("ttl", 20));
+        assertThat(read("{\"a\":".repeat(1_000) + "1" + "}".repeat(1_000), 5).tooLarge()).isEmpty();
+        assertThat(
+                        read("{\"a\":".repeat(1_001) + "1" + "}".repeat(1_001), 6)
+                                .tooLarge()
+                                .orElseThrow()
+                                .reason())
+                .isEqualTo("it is nested more than 1,000 levels deep");
+    }
+
+    @Test
     void without_a_previous_configuration_only_maintenance_mode_is_known() {
         reader.refuseTooLargeConfig(Map.of());
         assertThat(read(TOO_LARGE, 5).unusable().orElseThrow().paused()).isFalse();

@@ -92,12 +92,12 @@ public final class Json {
         }
     }
 
-    /** Whether parsing {@code text} could exhaust the heap; see {@link ConfigSize}. */
-    public static boolean hasTooManyValues(Buffer text) {
+    /** The limit that a request's body exceeds; see {@link ConfigSize#excess}. */
+    public static Optional<String> excess(Buffer text) {
         try (JsonParser parser = FACTORY.createParser(text.getBytes())) {
-            return ConfigSize.hasTooManyValues(parser);
+            return ConfigSize.excess(parser, ConfigSize.MAX_DEPTH);
         } catch (IOException notJson) {
-            return false;
+            return Optional.empty();
         }
     }
 

@@ -15,7 +15,11 @@ import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads request bodies: JSON objects of limited size that arrive within a limited time. */
+/**
+ * Reads request bodies: JSON objects of limited size that arrive within a limited time.
+ *
+ * <p>Used on the listener's event loop.
+ */
 final class JsonBodies {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
@@ -23,11 +27,29 @@ final class JsonBodies {
     private static final BodyHandler READER =
             BodyHandler.create(false).setBodyLimit(ConfigSize.MAX_BYTES);
 
-    private JsonBodies() {}
+    /**
+     * Bodies up to this size aren't counted, so large ones can't block a switchover. With one on
+     * each of {@link Connections#LIMIT} connections, they take 8 MB.
+     */
+    static final int SMALL_BYTES = 8 << 10;
 
-    /** A route handler that reads the whole body before the next handler runs. */
-    static void read(RoutingContext context) {
+    /** The requests with a large body that haven't been answered yet. */
+    private int large;
+
+    /**
+     * A route handler that reads the whole body before the next handler runs.
+     *
+     * @param limit the most large bodies that may be in memory at once
+     */
+    void read(RoutingContext context, int limit) {
         HttpServerRequest request = context.request();
+        if (mayBeLarge(request)) {
+            if (large >= limit) {
+                throw new Refusal(RequestLimiter.busy(limit));
+            }
+            large++;
+            context.addEndHandler(_ -> large--);
+        }
         // "curl -d" labels JSON as a form, and the form decoder would refuse a long value or a "%"
         request.headers().remove(HttpHeaders.CONTENT_TYPE);
         // the server has already sent "100 Continue"
@@ -36,6 +58,13 @@ final class JsonBodies {
         long timer = context.vertx().setTimer(TIMEOUT.toMillis(), _ -> timedOut(context));
         context.addEndHandler(_ -> context.vertx().cancelTimer(timer));
         READER.handle(context);
+    }
+
+    /** Netty has already refused a length that isn't a number. */
+    private static boolean mayBeLarge(HttpServerRequest request) {
+        String length = request.getHeader(HttpHeaders.CONTENT_LENGTH);
+        return request.headers().contains(HttpHeaders.TRANSFER_ENCODING)
+                || (length != null && Long.parseLong(length) > SMALL_BYTES);
     }
 
     private static void timedOut(RoutingContext context) {
@@ -61,12 +90,14 @@ final class JsonBodies {
                 && !context.request().headers().contains(HttpHeaders.TRANSFER_ENCODING)) {
             throw Refusal.page(411, "this request needs a Content-Length header");
         }
-        if (Json.hasTooManyValues(body)) {
-            throw Refusal.text(
-                    413,
-                    "the request body has more than %,d values; nothing was changed"
-                            .formatted(ConfigSize.MAX_VALUES));
-        }
+        Json.excess(body)
+                .ifPresent(excess -> {
+                    throw Refusal.text(
+                            413,
+                            "the request body "
+                                    + excess
+                                    + ", so nothing was changed; make it smaller");
+                });
         Optional<Map<String, @Nullable Object>> object = Json.object(body);
         if (object.isEmpty()) {
             throw Refusal.page(400, "the request body must be a JSON object");

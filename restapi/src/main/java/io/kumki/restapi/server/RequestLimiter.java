@@ -72,7 +72,7 @@ final class RequestLimiter {
         return answer.future().onComplete(_ -> vertx.cancelTimer(timer));
     }
 
-    private static Answer busy(int limit) {
+    static Answer busy(int limit) {
         return Answer.text(
                 503,
                 "too many requests in progress ("

@@ -56,6 +56,7 @@ final class Routes implements Handler<HttpServerRequest> {
     private final Connections connections;
     private final HealthHandler health;
     private final RequestLimiter limiter;
+    private final JsonBodies bodies = new JsonBodies();
     private final Responder responder;
     private final AuditLog audit;
     private volatile RequestAccess access;
@@ -177,7 +178,7 @@ final class Routes implements Handler<HttpServerRequest> {
         Route route =
                 route(name).handler(context -> refuseOrContinue(context, endpoint.before().get()));
         if (endpoint.body() != Endpoint.Body.NONE) {
-            route.handler(JsonBodies::read);
+            route.handler(context -> bodies.read(context, access.config().limits().inProgress()));
         }
         route.handler(context -> call(context, endpoint));
     }

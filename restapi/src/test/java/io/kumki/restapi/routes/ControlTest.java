@@ -88,6 +88,27 @@ class ControlTest {
         assertThat(api.node.asked).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"PATCH /config", "PUT /config", "POST /switchover", "POST /restart"})
+    void aBodyOfMoreThanFiftyLevelsIsRefused(String route) {
+        String[] parts = route.split(" ", 2);
+        for (int levels : new int[] {51, 850, 100_000}) {
+            Reply reply = api.call(parts[0], parts[1], nested(levels));
+            assertThat(reply.status()).isEqualTo(413);
+            assertThat(reply.body()).contains("more than 50 levels", "nothing was changed");
+        }
+        assertThat(api.node.asked).isEmpty();
+    }
+
+    @Test
+    void aConfigurationOfFiftyLevelsIsStored() {
+        assertThat(api.call("PUT", "/config", nested(50)).body()).isEqualTo(nested(50));
+    }
+
+    private static String nested(int levels) {
+        return "{\"a\": ".repeat(levels) + "1" + "}".repeat(levels);
+    }
+
     /** Software that takes such a section for none would promote a standby site. */
     @ParameterizedTest
     @ValueSource(strings = {"PATCH", "PUT"})
@@ -242,12 +263,6 @@ class ControlTest {
         assertThat(reply.status()).isIn(400, 411);
         assertThat(reply.body()).contains("Error code: ");
         assertThat(api.node.asked).isEmpty();
-    }
-
-    @Test
-    void deepNestingIsRefusedNotFollowed() {
-        String body = "{\"a\": " + "[".repeat(100_000) + "]".repeat(100_000) + "}";
-        assertThat(api.call("PATCH", "/config", body).status()).isEqualTo(400);
     }
 
     @Test

@@ -146,6 +146,29 @@ class ListenerTest {
     }
 
     @Test
+    void onlyTenLargeBodiesAreReadAtOnceAndSmallOnesStillPass() throws IOException {
+        String large = "{\"notes\": \"" + "x".repeat(JsonBodies.SMALL_BYTES) + "\"}";
+        byte[] begun =
+                "PATCH /config HTTP/1.1\r\nHost: x\r\nContent-Length: 1000000\r\n\r\n{"
+                        .getBytes(StandardCharsets.US_ASCII);
+        List<Socket> slow = new ArrayList<>();
+        try (Api api = Api.start()) {
+            await().until(() -> {
+                slow.add(new Socket(InetAddress.getLoopbackAddress(), api.server.port()));
+                slow.getLast().getOutputStream().write(begun);
+                return api.call("PATCH", "/config", large).status() == 503;
+            });
+            assertThat(slow).hasSizeGreaterThanOrEqualTo(10);
+            assertThat(api.call("PATCH", "/config", "{\"ttl\": 40}").status()).isEqualTo(200);
+
+            for (Socket socket : slow) {
+                socket.close();
+            }
+            await().until(() -> api.call("PATCH", "/config", large).status() == 200);
+        }
+    }
+
+    @Test
     void slowBodiesAreCutOff() {
         try (Api api = Api.start()) {
             assertThat(api.raw("PATCH /config HTTP/1.1\r\nHost: x\r\nContent-Length: 9\r\n\r\n{"))

@@ -12,6 +12,7 @@ import io.kumki.ctl.session.Session;
 import io.kumki.dcs.cluster.ClusterSettings;
 import io.kumki.dcs.cluster.ClusterView;
 import java.io.IOException;
+import java.io.Reader;
 import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -111,13 +112,13 @@ public abstract class CtlCommand implements Callable<Integer> {
         return "Failed: %s, status code=%d, (%s)".formatted(what, answer.status(), answer.body());
     }
 
-    /** The content of the file that an option names. */
-    protected String readFile(String option, String file) {
+    /** The content of the file that an option names, cut off after {@code maxCharacters}. */
+    protected String readFile(String option, String file, int maxCharacters) {
         if (file.equals(STANDARD_INPUT)) {
-            return console().readAll();
+            return console().read(maxCharacters);
         }
-        try {
-            return Files.readString(Path.of(file));
+        try (Reader reader = Files.newBufferedReader(Path.of(file))) {
+            return Console.read(reader, maxCharacters);
         } catch (CharacterCodingException _) {
             throw wrongUsage(
                     "Invalid value for '%s': '%s' is not UTF-8 text: save it as UTF-8"

@@ -11,13 +11,12 @@ import io.kumki.ctl.output.OperatorYaml;
 import io.kumki.ctl.session.ClusterAccess;
 import io.kumki.ctl.session.EachGroup;
 import io.kumki.dcs.cluster.DynamicConfig;
-import io.kumki.dcs.json.ConfigSize;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -112,7 +111,7 @@ public final class EditConfigCommand extends ClusterCommand {
             return true;
         }
         edit.refuseUnstorable();
-        show(edit.difference());
+        show(edit::difference);
         edit.warnings().forEach(warning -> console().printError("Warning: " + warning));
         edit.refuseMistakenRemote();
         if (confirmed("Apply these changes?")) {
@@ -130,7 +129,7 @@ public final class EditConfigCommand extends ClusterCommand {
             printUnlessQuiet("Not changed");
             return;
         }
-        show(edits.difference());
+        show(edits::difference);
         edits.check();
         if (confirmed("Apply these changes to " + EachGroup.names(edits.changedGroups()) + "?")) {
             edits.write();
@@ -169,9 +168,9 @@ public final class EditConfigCommand extends ClusterCommand {
         }
     }
 
-    private void show(List<String> difference) {
+    private void show(Supplier<List<String>> difference) {
         if (!quiet) {
-            new DiffView(session()).show(difference);
+            new DiffView(session()).show(difference.get());
         }
     }
 
@@ -213,26 +212,16 @@ public final class EditConfigCommand extends ClusterCommand {
             if (equals < 0) {
                 throw new CtlException("Invalid parameter setting " + setting);
             }
+            String path = setting.substring(0, equals).strip();
             String value = setting.substring(equals + 1);
-            after =
-                    ConfigTree.set(
-                            after,
-                            setting.substring(0, equals).strip(),
-                            OperatorYaml.parse(value, "the value of " + setting));
+            after = ConfigTree.set(after, path, OperatorYaml.parse(value, "the value of " + path));
         }
         return after;
     }
 
     private Map<String, @Nullable Object> mappingIn(String option, String file) {
-        String text = readFile(option, file);
-        if (text.length() > YamlReader.MAX_CHARACTERS) {
-            throw new CtlException(
-                    String.format(
-                            Locale.ROOT,
-                            "Nothing was changed: %s is too large. A configuration may have at most %,d bytes",
-                            file,
-                            ConfigSize.MAX_BYTES));
-        }
+        // one more character lets the parser see that the file is too large
+        String text = readFile(option, file, YamlReader.MAX_DYNAMIC_CHARACTERS + 1);
         return OperatorYaml.parseMapping(text, file);
     }
 }

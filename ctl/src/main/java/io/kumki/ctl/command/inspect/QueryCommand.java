@@ -116,7 +116,7 @@ public final class QueryCommand extends ClusterCommand {
         if (file == null) {
             throw new CtlException("You need to specify either --command or --file");
         }
-        return readFile("--file", file);
+        return readFile("--file", file, Integer.MAX_VALUE);
     }
 
     private void run(Login login, ServerAddress address, String sql) {

@@ -1,5 +1,6 @@
 package io.kumki.ctl.command.machines;
 
+import io.kumki.config.YamlReader;
 import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Disk;
@@ -34,7 +35,7 @@ public final class StorageCommand extends CtlCommand {
             String name = typed ? "the standard input" : file;
             StorageOptions given =
                     StorageOptions.parse(
-                            typed ? console().readAll() : Disk.read(Path.of(file)), name);
+                            typed ? console().read(YamlReader.MAX_CHARACTERS + 1) : Disk.read(Path.of(file)), name);
             if (given.values().isEmpty()) {
                 throw new CtlException(
                         name + " has no option. Write lines such as repo1-s3-key=KEY");

@@ -11,6 +11,7 @@ import io.kumki.dcs.cluster.ClusterView;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -250,6 +251,43 @@ class EditConfigCommandTest {
     void the_limit_counts_values_but_not_keys() throws IOException {
         assertThat(applyLogicalSlots(9_990).out()).endsWith("Configuration changed\n");
         assertThat(applyLogicalSlots(10_000).err()).contains("too large", "40,000 values");
+    }
+
+    @Test
+    void what_show_config_prints_at_the_limit_can_be_stored_again() throws IOException {
+        List<String> notes = Collections.nCopies(39_000, "x".repeat(23));
+        store.putConfig(Map.of("a", Map.of("notes", notes), "ttl", 30), OptionalLong.empty());
+        String shown = kumkictl.run("show-config").out();
+        assertThat(shown.length()).isGreaterThan(1 << 20);
+
+        Result result =
+                kumkictl.run(
+                        "edit-config",
+                        "--force",
+                        "--replace",
+                        file(shown.replace("ttl: 30", "ttl: 40")));
+
+        assertThat(result.out()).endsWith("-ttl: 30\n+ttl: 40\nConfiguration changed\n");
+        assertThat(kumkictl.run("edit-config", "--apply", file(shown + shown)).err())
+                .contains("is too large: it may have at most 2,097,152 characters");
+    }
+
+    @Test
+    void a_path_and_its_value_may_have_fifty_levels_together() {
+        assertThat(set("a.".repeat(48) + "a=[1]").out()).endsWith("Configuration changed\n");
+        assertThat(
+                        List.of(
+                                "a.".repeat(48) + "a=[[1]]",
+                                "a.".repeat(20_000) + "a=1",
+                                "a=" + "[".repeat(100_000)))
+                .allSatisfy(setting ->
+                        assertThat(set(setting).err())
+                                .contains("is nested more than 50 levels deep")
+                                .hasSizeLessThan(200));
+    }
+
+    private Result set(String setting) {
+        return kumkictl.run("edit-config", "--force", "-s", setting);
     }
 
     private Result applyLogicalSlots(int count) throws IOException {
