@@ -24,6 +24,7 @@ final class Notices {
             """
             Kumki includes the following libraries, unchanged. The file LICENSE has the text of the Apache License 2.0.
             Where a library offers that licence among others, Kumki uses it under that one.
+            lib/kumki-ctl.jar also contains picocli's classes, converted to a newer class file format.
 
             lib/kumki-lease-guard contains parts of the GNU C Library (LGPL 2.1 or later). Its own source is in Kumki's
             directory guard. A bundled Java runtime has its licences in its directory legal.

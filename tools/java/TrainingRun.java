@@ -25,6 +25,10 @@ final class TrainingRun {
             cluster.kumkictl("list");
             cluster.kumkictl("list", "--format", "json");
             cluster.kumkictl("show-config");
+            cluster.kumkictl("edit-config", "--force", "--set", "ttl=21");
+            cluster.kumkictl("history");
+            cluster.kumkictl("topology");
+            cluster.kumkictl("why");
         }
     }
 }

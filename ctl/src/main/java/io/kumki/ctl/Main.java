@@ -12,7 +12,6 @@ import java.io.InputStreamReader;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Clock;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -48,7 +47,7 @@ public final class Main {
                                     new Surroundings(
                                             console,
                                             environment,
-                                            Clock.system(JavaDefaults.localZone()),
+                                            JavaDefaults.localClock(),
                                             Thread::sleep,
                                             new Random(),
                                             stores,

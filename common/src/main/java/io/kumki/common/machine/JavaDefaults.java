@@ -1,5 +1,7 @@
 package io.kumki.common.machine;
 
+import java.time.Clock;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.util.Locale;
 import java.util.TimeZone;
@@ -13,7 +15,7 @@ import java.util.TimeZone;
  */
 public final class JavaDefaults {
 
-    private static final ZoneId LOCAL_ZONE = ZoneId.systemDefault();
+    private static final TimeZone LOCAL_ZONE = TimeZone.getDefault();
 
     private JavaDefaults() {}
 
@@ -25,6 +27,29 @@ public final class JavaDefaults {
 
     /** The zone that the program was started in, for times that people read or enter. */
     public static ZoneId localZone() {
-        return LOCAL_ZONE;
+        return LOCAL_ZONE.toZoneId();
+    }
+
+    /**
+     * The system's clock in the {@linkplain #localZone local zone}. It loads the zone's rules only
+     * when needed, because they would take a tenth of a short command's CPU time.
+     */
+    public static Clock localClock() {
+        return new Clock() {
+            @Override
+            public Instant instant() {
+                return Instant.now();
+            }
+
+            @Override
+            public ZoneId getZone() {
+                return localZone();
+            }
+
+            @Override
+            public Clock withZone(ZoneId zone) {
+                return Clock.system(zone);
+            }
+        };
     }
 }

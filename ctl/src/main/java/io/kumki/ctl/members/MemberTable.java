@@ -15,7 +15,6 @@ import io.kumki.dcs.cluster.FailoverRequest;
 import io.kumki.dcs.cluster.Member;
 import io.kumki.dcs.cluster.ParameterChange;
 import io.kumki.dcs.cluster.Site;
-import java.time.Clock;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -316,9 +315,7 @@ public final class MemberTable {
 
     /** The key holds the time as it was entered; unreadable ones are shown as they are. */
     private static String uniform(String time) {
-        return Timestamps.parse(time, Clock.system(JavaDefaults.localZone()))
-                .map(Timestamps::iso)
-                .orElse(time);
+        return Timestamps.parse(time, JavaDefaults.localClock()).map(Timestamps::iso).orElse(time);
     }
 
     private static String detail(String word, String name) {
