@@ -60,7 +60,7 @@ public class SizeBench {
     private final LocalCluster.Node node;
     private final String yaml;
 
-    private SizeBench(LocalCluster cluster) throws Exception {
+    SizeBench(LocalCluster cluster) throws Exception {
         this.cluster = cluster;
         this.node = cluster.nodes.getFirst();
         // local rules would replace the dynamic ones
@@ -83,9 +83,14 @@ public class SizeBench {
                     tenfold.heapMegabytes / usual.heapMegabytes,
                     tenfold.pssMegabytes / usual.pssMegabytes);
             bench.measure(LIMITS);
+            bench.sendLargeBodies();
             bench.fillWithForeignKeys();
             bench.exceedLimits();
         }
+    }
+
+    void growToLimits() throws Exception {
+        restartWith(LIMITS);
     }
 
     private Usage measure(Size size) throws Exception {
@@ -197,6 +202,25 @@ public class SizeBench {
                 "\"$0\" --single -D \"$1\" postgres </dev/null",
                 LocalCluster.binDir() + "/postgres",
                 node.data().toString());
+    }
+
+    /** The verdict is read first, because the agent keeps its facts in memory. */
+    private void sendLargeBodies() {
+        send("GET", node.rest() + "/verdict", "", 200).join();
+        HttpRequest request =
+                HttpRequest.newBuilder(URI.create(node.rest() + "/config"))
+                        .timeout(LIMIT)
+                        .PUT(HttpRequest.BodyPublishers.ofByteArray(config(LIMITS).getBytes(UTF_8)))
+                        .build();
+        List<CompletableFuture<HttpResponse<Void>>> answers =
+                IntStream.range(0, 200)
+                        .mapToObj(_ ->
+                                http.sendAsync(request, HttpResponse.BodyHandlers.discarding()))
+                        .toList();
+        Map<Integer, Integer> statuses = new TreeMap<>();
+        answers.forEach(answer -> statuses.merge(answer.join().statusCode(), 1, Integer::sum));
+        round(0);
+        print("200 simultaneous bodies of 1 MiB got the statuses %s", statuses);
     }
 
     /** With them, each read of the cluster has almost 16 MiB. */

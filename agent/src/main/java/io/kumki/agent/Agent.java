@@ -63,6 +63,8 @@ public final class Agent {
     /** The last reload, so that the next one waits for it. */
     private Future<?> reloads = Future.succeededFuture();
 
+    private boolean reloadWaits;
+
     private final ServiceManager manager = ServiceManager.of(System.getenv());
 
     /**
@@ -219,12 +221,19 @@ public final class Agent {
 
     /** Reads the local configuration again, as on SIGHUP; may be called from any thread. */
     public void reload() {
-        parts.clock.execute(() -> reloads = reloads.transform(_ -> reloadOnce()));
+        parts.clock.execute(() -> {
+            // a reload that hasn't begun yet reads the files for later requests too
+            if (!reloadWaits) {
+                reloadWaits = true;
+                reloads = reloads.transform(_ -> reloadOnce());
+            }
+        });
     }
 
     private record Fresh(NodeConfig config, ClientSSLOptions peerTls) {}
 
     private Future<?> reloadOnce() {
+        reloadWaits = false;
         manager.reloading();
         return Background.platform("reload")
                 .call(this::readAgain, parts.clock::execute)

@@ -11,19 +11,41 @@ import java.time.OffsetDateTime;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Joins the recorded changes of leader with the timeline history, which also has the promotions by
  * Patroni.
  */
-public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, Clock clock) {
+public final class LeaderHistory {
 
     /** The time of a promotion that the history has no time for. */
     private static final Instant UNKNOWN = Instant.EPOCH;
 
     /** A timeline's number can be used again after a restore, so the times must match as well. */
     private static final Duration SAME_PROMOTION = Duration.ofHours(1);
+
+    private final TimelineHistory timelines;
+    private final LeaderChanges recorded;
+    private final Clock clock;
+
+    /** The timelines that members have written. */
+    private final NavigableSet<Integer> written;
+
+    public LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, Clock clock) {
+        this.timelines = timelines;
+        this.recorded = recorded;
+        this.clock = clock;
+        this.written =
+                timelines.entries().stream()
+                        .filter(entry -> !entry.skipped())
+                        .map(TimelineHistory.Entry::timeline)
+                        .collect(Collectors.toCollection(TreeSet::new));
+    }
 
     /** Oldest first. */
     public List<LeaderChanges.Entry> changes() {
@@ -54,8 +76,9 @@ public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, C
 
     /** The change of leader that ended a timeline. */
     public Optional<LeaderChanges.Entry> recordOf(TimelineHistory.Entry ended) {
+        int started = started(ended);
         return recorded.entries().reversed().stream()
-                .filter(change -> !ended.skipped() && change.timeline() == started(ended))
+                .filter(change -> !ended.skipped() && change.timeline() == started)
                 .filter(change -> ended.newLeader().map(change.to().value()::equals).orElse(true))
                 .filter(change ->
                         time(ended).equals(UNKNOWN)
@@ -91,10 +114,7 @@ public record LeaderHistory(TimelineHistory timelines, LeaderChanges recorded, C
     }
 
     private int started(TimelineHistory.Entry ended) {
-        return timelines.entries().stream()
-                .filter(later -> later.timeline() > ended.timeline() && !later.skipped())
-                .map(TimelineHistory.Entry::timeline)
-                .findFirst()
-                .orElse(timelines.clusterTimeline());
+        return Objects.requireNonNullElse(
+                written.higher(ended.timeline()), timelines.clusterTimeline());
     }
 }

@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /** Reads the local server's {@code pg_hba.conf} through that server. */
 final class LocalAccessRules {
@@ -39,10 +40,10 @@ final class LocalAccessRules {
             return Optional.empty();
         }
         // a standby's file doesn't show which clients it would admit as the leader
-        List<HbaLine> leaders = HbaLine.parse(config.pgHba());
         boolean byRole = config.hasLeadersOwnRules();
+        List<HbaLine> leaders = byRole ? HbaLine.parse(config.pgHba()) : List.of();
         boolean includes = leaders.stream().anyMatch(HbaLine::readsOtherFile);
-        if (byRole && includes && !primary) {
+        if (includes && !primary) {
             return Optional.empty();
         }
         List<AccessRule> rules =
@@ -56,14 +57,15 @@ final class LocalAccessRules {
                         .toList());
     }
 
+    /** The texts are interned, because thousands of rules repeat the same few. */
     private static AccessRule of(ResultSet row) throws SQLException {
         return new AccessRule(
-                row.getString(1),
+                row.getString(1).intern(),
                 texts(row.getArray(2)),
                 texts(row.getArray(3)),
-                row.getString(4),
-                row.getString(5),
-                row.getString(6));
+                row.getString(4).intern(),
+                row.getString(5).intern(),
+                row.getString(6).intern());
     }
 
     /** In the form that PostgreSQL's view has. */
@@ -79,6 +81,6 @@ final class LocalAccessRules {
     }
 
     private static List<String> texts(Array array) throws SQLException {
-        return List.of((String[]) array.getArray());
+        return Stream.of((String[]) array.getArray()).map(String::intern).toList();
     }
 }

@@ -33,15 +33,14 @@ public final class HistoryCommand extends ClusterCommand {
     @Override
     public Integer call() {
         try (ClusterAccess cluster = open(clusterName(name.given()), ownGroup())) {
+            TimelineHistory timelines = cluster.read().history();
             LeaderHistory history =
                     new LeaderHistory(
-                            cluster.read().history(),
+                            timelines,
                             cluster.await(cluster.store().readLeaderChanges()),
                             session().clock());
             List<List<Object>> rows =
-                    history.timelines().entries().stream()
-                            .map(entry -> row(entry, history))
-                            .toList();
+                    timelines.entries().stream().map(entry -> row(entry, history)).toList();
             print(format.chosen().format("", new Table(COLUMNS, rows), Missing.KEEP));
         }
         return DONE;
