@@ -18,6 +18,7 @@ import java.util.stream.DoubleStream;
  */
 final class CallBench {
 
+    /** For each command on three members. At the limits, each runs once. */
     private static final int ROUNDS =
             Integer.parseInt(System.getenv().getOrDefault("BENCH_ROUNDS", "3"));
 
@@ -78,9 +79,11 @@ final class CallBench {
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private final LocalCluster cluster;
+    private final int rounds;
     private final List<Path> clients = new ArrayList<>();
 
-    private CallBench(LocalCluster cluster) {
+    private CallBench(LocalCluster cluster, int rounds) {
+        this.rounds = rounds;
         this.cluster = cluster;
         clients.add(cluster.distribution.resolve("bin/kumkictl"));
         String patroni = System.getenv().getOrDefault("BENCH_PATRONI", "");
@@ -96,7 +99,7 @@ final class CallBench {
                 new LocalCluster(Path.of(args[0]), Path.of(args[1], "small"), prefix)) {
             Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
             cluster.start();
-            CallBench bench = new CallBench(cluster);
+            CallBench bench = new CallBench(cluster, ROUNDS);
             bench.measure("three members");
             bench.commands(
                     List.of("restart demo --role replica --force", "switchover --force"),
@@ -107,7 +110,7 @@ final class CallBench {
             Runtime.getRuntime().addShutdownHook(new Thread(cluster::close));
             cluster.start(1);
             new SizeBench(cluster).growToLimits();
-            new CallBench(cluster).measure("all limits");
+            new CallBench(cluster, 1).measure("all limits");
         }
     }
 
@@ -138,7 +141,7 @@ final class CallBench {
         double cpu = agent.cpuSeconds();
         long start = System.nanoTime();
         int calls = 0;
-        while (calls < ROUNDS || System.nanoTime() - start < ROUTE_TIME.toNanos()) {
+        while (calls < rounds || System.nanoTime() - start < ROUTE_TIME.toNanos()) {
             answer = send(method, uri, body.replace("#", Integer.toString(++calls)));
         }
         System.out.printf(
@@ -167,7 +170,7 @@ final class CallBench {
         int number = 0;
         for (String command : commands) {
             Map<Path, List<Run>> runs = new LinkedHashMap<>();
-            for (int round = 0; round < ROUNDS; round++) {
+            for (int round = 0; round < rounds; round++) {
                 for (Path client : programs) {
                     Run run = run(client, command.replace("#", Integer.toString(++number)));
                     runs.computeIfAbsent(client, _ -> new ArrayList<>()).add(run);

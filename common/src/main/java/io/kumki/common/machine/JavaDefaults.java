@@ -31,8 +31,8 @@ public final class JavaDefaults {
     }
 
     /**
-     * The system's clock in the {@linkplain #localZone local zone}. It loads the zone's rules only
-     * when needed, because they would take a tenth of a short command's CPU time.
+     * The system's clock in the {@linkplain #localZone local zone}. It loads the database of zones
+     * only when needed, because most commands of kumkictl show no time.
      */
     public static Clock localClock() {
         return new Clock() {

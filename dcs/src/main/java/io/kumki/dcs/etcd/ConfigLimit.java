@@ -41,7 +41,9 @@ final class ConfigLimit {
             LOG.atError()
                     .addKeyValue("revision", modRevision)
                     .addKeyValue("reason", problem.get())
-                    .addKeyValue("remedy", "make it smaller with \"kumkictl edit-config\"")
+                    .addKeyValue(
+                            "remedy",
+                            "make it smaller with \"kumkictl edit-config\", or replace it with PUT /config")
                     .log(
                             hasPrevious
                                     ? "the dynamic configuration is too large, so the previous one stays in force"
