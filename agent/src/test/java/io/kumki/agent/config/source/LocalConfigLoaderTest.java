@@ -47,7 +47,7 @@ class LocalConfigLoaderTest {
                 "just text | does not contain a dict",
                 "a: !!int x | is not valid YAML",
                 "a: !!java.net.URL [x] | is not valid YAML",
-                "a: &a [*a] | is not valid YAML",
+                "a: &a [*a] | none inside its own anchor",
                 "a: !!binary aGk= | is not valid YAML",
                 "{} | Config is empty"
             })
