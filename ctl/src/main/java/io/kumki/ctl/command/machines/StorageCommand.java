@@ -1,6 +1,5 @@
 package io.kumki.ctl.command.machines;
 
-import io.kumki.config.YamlReader;
 import io.kumki.ctl.command.base.CtlCommand;
 import io.kumki.ctl.console.CtlException;
 import io.kumki.ctl.setup.Disk;
@@ -35,7 +34,8 @@ public final class StorageCommand extends CtlCommand {
             String name = typed ? "the standard input" : file;
             StorageOptions given =
                     StorageOptions.parse(
-                            typed ? console().read(YamlReader.MAX_CHARACTERS + 1) : Disk.read(Path.of(file)), name);
+                            typed ? console().read(Integer.MAX_VALUE) : Disk.read(Path.of(file)),
+                            name);
             if (given.values().isEmpty()) {
                 throw new CtlException(
                         name + " has no option. Write lines such as repo1-s3-key=KEY");
