@@ -44,6 +44,7 @@ import io.kumki.agent.features.subscriptions.PromotionHold;
 import io.kumki.agent.features.subscriptions.Subscriptions;
 import io.kumki.agent.features.warm.AutovacuumCatchUp;
 import io.kumki.agent.features.warm.Prewarm;
+import io.kumki.agent.host.HeapTrimmer;
 import io.kumki.agent.host.ServiceManager;
 import io.kumki.agent.names.MemberHosts;
 import io.kumki.agent.node.Companion;
@@ -172,6 +173,7 @@ final class AgentFeatures {
      * primary comes first. An entry is empty if the configuration has no use for it.
      */
     private List<Optional<? extends Companion>> inOrder() {
+        HeapTrimmer heap = new HeapTrimmer(clock.nanos());
         return List.of(
                 always(balancers),
                 always(pooler),
@@ -209,7 +211,8 @@ final class AgentFeatures {
                 withEtcd(new Prewarm(postgres, clock::nanos)),
                 always(new AutovacuumCatchUp(postgres)),
                 image.<Companion>map(duties -> duties::afterTurn),
-                always(certificates));
+                always(certificates),
+                always(_ -> heap.trimIfGrown(clock.nanos())));
     }
 
     private static Optional<Companion> always(Companion feature) {

@@ -34,7 +34,8 @@ public final class StorageCommand extends CtlCommand {
             String name = typed ? "the standard input" : file;
             StorageOptions given =
                     StorageOptions.parse(
-                            typed ? console().readAll() : Disk.read(Path.of(file)), name);
+                            typed ? console().read(Integer.MAX_VALUE) : Disk.read(Path.of(file)),
+                            name);
             if (given.values().isEmpty()) {
                 throw new CtlException(
                         name + " has no option. Write lines such as repo1-s3-key=KEY");
