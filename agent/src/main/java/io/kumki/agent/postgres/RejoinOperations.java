@@ -63,9 +63,7 @@ final class RejoinOperations {
         this.stopper = stopper;
         PgPrograms programs = installation.programs();
         archiving = new EarlyArchiving(installation::config, programs);
-        clone =
-                new Clone(
-                        installation::config, cluster::get, programs, ShellWords::split, archiving);
+        clone = new Clone(installation::config, cluster::get, programs, ShellWords::split);
         check = new DivergenceCheck(installation::config, programs, postmaster);
         rewind =
                 new Rewind(
@@ -103,7 +101,9 @@ final class RejoinOperations {
 
     /** The running server's data isn't needed any more, so it gets the quickest stop. */
     OperationResult cloneFrom(
-            Optional<Upstream> source, boolean basebackupOnly, Cancellation cancellation) {
+            Optional<Upstream> source, boolean basebackupOnly, Cancellation cancellation)
+            throws IOException {
+        archiving.finish();
         OperationResult stopped = stopped(StopMode.IMMEDIATE);
         return stopped.done() ? clone.run(source, basebackupOnly, cancellation) : stopped;
     }

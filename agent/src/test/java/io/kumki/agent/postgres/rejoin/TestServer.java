@@ -8,7 +8,6 @@ import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.programs.Programs;
-import io.kumki.agent.postgres.rejoin.archive.EarlyArchiving;
 import io.kumki.agent.postgres.rejoin.compare.DivergenceCheck;
 import io.kumki.agent.postgres.rejoin.copy.Clone;
 import io.kumki.agent.postgres.rejoin.rewind.Rewind;
@@ -183,16 +182,9 @@ public final class TestServer implements AutoCloseable {
     }
 
     public Clone cloning() {
-        return cloning(new EarlyArchiving(this::config, programs()));
-    }
 
-    public Clone cloning(EarlyArchiving archiving) {
         return new Clone(
-                this::config,
-                Optional::empty,
-                programs(),
-                line -> List.of(line.split(" ", -1)),
-                archiving);
+                this::config, Optional::empty, programs(), line -> List.of(line.split(" ", -1)));
     }
 
     public DivergenceCheck check() {

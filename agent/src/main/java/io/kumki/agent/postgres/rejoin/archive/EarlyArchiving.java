@@ -17,7 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Archives a crashed primary's last segments while its data is being recovered or copied. Until
+ * Archives a crashed primary's last segments during its crash recovery, or before its copy. Until
  * then the archive has a gap. {@link BacklogArchiver} takes what is left. Thread-safe.
  */
 public final class EarlyArchiving {

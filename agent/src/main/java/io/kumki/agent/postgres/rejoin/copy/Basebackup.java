@@ -50,13 +50,7 @@ final class Basebackup {
     private final Source source;
     private final int major;
     private final Cancellation cancellation;
-    private Optional<Step> beforeInstalling = Optional.empty();
-
-    /** Work on the old data. If it fails, that data stays. */
-    @FunctionalInterface
-    interface Step {
-        void run() throws IOException;
-    }
+    private boolean hurried;
 
     Basebackup(
             PostgresConfig config,
@@ -70,12 +64,10 @@ final class Basebackup {
         this.cancellation = cancellation;
     }
 
-    /**
-     * Asks the source for a fast checkpoint, tries only once, and runs this step when the copy is
-     * complete.
-     */
-    void hurry(Step last) {
-        beforeInstalling = Optional.of(last);
+    /** A hurried copy asks the source for a fast checkpoint, and is tried only once. */
+    Basebackup hurried(boolean hurries) {
+        hurried = hurries;
+        return this;
     }
 
     /** After a major upgrade, {@code bin_dir} may still name the old version. */
@@ -122,7 +114,9 @@ final class Basebackup {
             old.mustBeDispensable();
             CopyBeside copy = CopyBeside.begin(config, targets, oldGoesFirst, major);
             List<String> arguments = new ArrayList<>(List.of("-X", "stream"));
-            beforeInstalling.ifPresent(_ -> arguments.add("--checkpoint=fast"));
+            if (hurried) {
+                arguments.add("--checkpoint=fast");
+            }
             arguments.addAll(copy.arguments());
             ProgramRun run = attempts(call(passwords, arguments), copy);
             if (!run.succeeded()) {
@@ -130,9 +124,7 @@ final class Basebackup {
                 return run;
             }
             try {
-                if (beforeInstalling.isPresent()) {
-                    beforeInstalling.get().run();
-                }
+
                 old.mustBeDispensable();
                 copy.takePlace(cluster);
             } catch (IOException e) {
@@ -218,7 +210,7 @@ final class Basebackup {
             boolean again =
                     !run.succeeded()
                             && attempt < ATTEMPTS
-                            && beforeInstalling.isEmpty()
+                            && !hurried
                             && run.ending() == ProgramRun.Ending.EXITED;
             if (!again || !pause()) {
                 return run;

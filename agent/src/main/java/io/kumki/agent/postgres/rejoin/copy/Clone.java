@@ -8,7 +8,6 @@ import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
 import io.kumki.agent.postgres.rejoin.Source;
 import io.kumki.agent.postgres.rejoin.archive.ArchiveWait;
-import io.kumki.agent.postgres.rejoin.archive.EarlyArchiving;
 import io.kumki.agent.postgres.rejoin.copy.ClonePreparation.Prepared;
 import io.kumki.agent.postgres.rejoin.data.CopyLog;
 import io.kumki.agent.postgres.rejoin.data.DamageMark;
@@ -49,7 +48,7 @@ public final class Clone {
     private final PgPrograms programs;
     private final Function<String, List<String>> words;
     private final CloneMeter meter = new CloneMeter();
-    private final EarlyArchiving early;
+
     private final ArchiveWait archive = new ArchiveWait();
     private final ReentrantLock directory = new ReentrantLock();
     private volatile Optional<Prepared> prepared = Optional.empty();
@@ -64,9 +63,7 @@ public final class Clone {
             Supplier<PostgresConfig> config,
             Supplier<Optional<String>> cluster,
             PgPrograms programs,
-            Function<String, List<String>> words,
-            EarlyArchiving early) {
-        this.early = early;
+            Function<String, List<String>> words) {
         this.config = config;
         this.cluster = cluster;
         this.programs = programs;
@@ -198,9 +195,7 @@ public final class Clone {
         MarkedProcesses.OF_COPY.kill(dataDir);
         settle();
         IdleData old = new IdleData(dataDir, cancellation);
-        if (!insteadOfRewind()) {
-            early.cancel();
-        }
+
         if (!insteadOfRewind()
                 && waitsForArchive(current, cancellation)
                 && !cancellation.cancelled()) {
@@ -246,27 +241,12 @@ public final class Clone {
                         : "clone: " + String.join("; ", failures));
     }
 
-    private boolean insteadOfRewind() {
-        return prepared.filter(known -> known.purpose() == ClonePurpose.INSTEAD_OF_REWIND)
-                .isPresent();
-    }
-
     /**
      * Like a rewind, such a copy keeps what the archive lacks, and doesn't wait for the archive.
      */
-    private Basebackup basebackup(
-            PostgresConfig current, Upstream source, OwnFiles own, Cancellation cancellation) {
-        Basebackup copy = new Basebackup(current, programs, source, cancellation);
-        if (insteadOfRewind()) {
-            copy.hurry(() -> {
-                early.finish();
-                if (!own.keepUnarchived()) {
-                    throw new IOException(
-                            "there is no room to keep the WAL that the archive lacks");
-                }
-            });
-        }
-        return copy;
+    private boolean insteadOfRewind() {
+        return prepared.filter(known -> known.purpose() == ClonePurpose.INSTEAD_OF_REWIND)
+                .isPresent();
     }
 
     /** Whether intact data is replaced without an operator's command. */
@@ -328,9 +308,13 @@ public final class Clone {
                         : room ? OwnFiles.Logs.LINKED : OwnFiles.Logs.DROPPED);
         ProgramRun run;
         try (CloneMeter.Running _ = measure(name, current, source)) {
+            if (insteadOfRewind() && !own.keepUnarchived()) {
+                throw new IOException("there is no room to keep the WAL that the archive lacks");
+            }
             run =
                     basebackup
-                            ? basebackup(current, source.orElseThrow(), own, cancellation)
+                            ? new Basebackup(current, programs, source.orElseThrow(), cancellation)
+                                    .hurried(insteadOfRewind())
                                     .run(old, !room, expected())
                             : new MethodCopy(current, programs, method, cancellation)
                                     .run(old, source, room, mayGoFirst, expected());

@@ -37,6 +37,11 @@ public record CopyOrRewind(PostgresConfig config, PgPrograms programs) {
     /** Creating and flushing a file takes as long as copying this much. */
     private static final long FILE_BYTES = 64 << 10;
 
+    /**
+     * Each rewind has a dry run, fetches the WAL of {@code wal_keep_size}, and flushes all files.
+     */
+    private static final long REWIND_BYTES = 256L << 20;
+
     public Weighed weigh(Upstream leader) {
         try {
             ControlFile control = ControlFile.read(programs, config.files().dataDir());
@@ -101,15 +106,16 @@ public record CopyOrRewind(PostgresConfig config, PgPrograms programs) {
     }
 
     /**
-     * A rewind's work as bytes to copy. It fetches the changed blocks and the leader's WAL.
-     * Replayed WAL counts half, because it doesn't cross the network.
+     * A rewind's work in bytes. It fetches the changed blocks and the leader's WAL. Replaying a
+     * byte takes about as long as copying one.
      *
      * @param beforeFork the WAL from the local checkpoint to the fork
      * @param afterFork the leader's WAL since
      */
-    static long rewindBytes(boolean crashed, long beforeFork, long afterFork, long database) {
+    private static long rewindBytes(
+            boolean crashed, long beforeFork, long afterFork, long database) {
         long replayed = (crashed ? beforeFork : 0) + beforeFork + afterFork;
-        return Math.min(beforeFork, database) + afterFork + replayed / 2;
+        return Math.min(beforeFork, database) + afterFork + replayed + REWIND_BYTES;
     }
 
     /** The database grows during the copy, and the volume may have other users. */

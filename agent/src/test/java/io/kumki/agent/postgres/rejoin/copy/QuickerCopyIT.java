@@ -90,10 +90,11 @@ class QuickerCopyIT {
         return new CopyOrRewind(server.config(), server.programs()).weigh(leader.asUpstream());
     }
 
-    private static OperationResult copy(TestServer server, TestServer leader) {
+    private static OperationResult copy(TestServer server, TestServer leader) throws Exception {
         EarlyArchiving archiving = new EarlyArchiving(server::config, server.programs());
-        Clone clone = server.cloning(archiving);
+        Clone clone = server.cloning();
         archiving.begin();
+        archiving.finish();
         assertThat(
                         clone.prepare(
                                 Optional.of(leader.asUpstream()),
