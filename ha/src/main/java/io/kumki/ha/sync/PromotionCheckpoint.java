@@ -17,8 +17,8 @@ import java.util.List;
  * reads none during a requested checkpoint. So the request waits for a standby that is on its way.
  * It doesn't wait long, because a member may need the rewind before it can stream.
  *
- * <p>A large checkpoint slows the clients. So it is left to PostgreSQL's own pace while no member
- * needs it.
+ * <p>A large checkpoint slows the clients. So it is left to PostgreSQL's own pace for a minute,
+ * unless a member needs it.
  */
 public final class PromotionCheckpoint {
 
@@ -30,6 +30,9 @@ public final class PromotionCheckpoint {
 
     /** With less WAL since the last checkpoint, clients hardly notice the next one. */
     private static final long LARGE_BYTES = 64L << 20;
+
+    /** No longer, because backups wait for this checkpoint too. */
+    private static final Duration FOR_CLIENTS = Duration.ofMinutes(1);
 
     private PromotionCheckpoint() {}
 
@@ -78,7 +81,8 @@ public final class PromotionCheckpoint {
 
     private static boolean isLargeAndUnneeded(Situation s, List<Member> others) {
         boolean early = FirstStandby.promotedWithin(s, FOR_RUNNING);
-        return s.server().health().redoBytes() >= LARGE_BYTES
+        return FirstStandby.promotedWithin(s, FOR_CLIENTS)
+                && s.server().health().redoBytes() >= LARGE_BYTES
                 && others.stream()
                         .allMatch(
                                 member -> member.status().running() && (early || member.streams()));

@@ -123,6 +123,7 @@ class FirstStandbyTest {
     @Test
     void aLargeCheckpointIsRequestedOnlyForAMemberThatMayNeedARewind() {
         assertThat(checkpointWaits(withMuchWal())).isTrue();
+        assertThat(checkpointWaits(withMuchWal().promoted(ofSeconds(60)))).isFalse();
         assertThat(checkpointWaits(withMuchWal().streams("n2", Optional.empty(), 2))).isFalse();
         assertThat(
                         checkpointWaits(

@@ -215,11 +215,11 @@ class RewindIT {
         Path script =
                 Files.writeString(
                         base.resolve("late-rewind"),
-"""
-#!/bin/sh
-case "$*" in *--dry-run*) ;; *) %1$s/pg_ctl -s -D %2$s -m fast stop ;; esac
-exec %1$s/pg_rewind "$@"
-"""
+                        """
+                        #!/bin/sh
+                        case "$*" in *--dry-run*) ;; *) %1$s/pg_ctl -s -D %2$s -m fast stop ;; esac
+                        exec %1$s/pg_rewind "$@"
+                        """
                                 .formatted(bin, leader.dataDir));
         Files.setAttribute(script, "unix:mode", 0700);
         server.replaceProgram("pg_rewind", script);
