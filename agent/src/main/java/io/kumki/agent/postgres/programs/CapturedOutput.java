@@ -14,9 +14,6 @@ final class CapturedOutput {
     /** Enough for any message; a program that prints for hours must not fill our memory. */
     static final int LIMIT = 64 * 1024;
 
-    /** Begins the note that a read has failed. */
-    static final String LOST = "[output lost: ";
-
     /** How long output may still come after the program itself has ended. */
     private static final long TAIL_MILLIS = 500;
 
@@ -48,7 +45,7 @@ final class CapturedOutput {
                 listener.accept(this);
             }
         } catch (IOException e) {
-            append(("\n" + LOST + e.getMessage() + "]").getBytes(StandardCharsets.UTF_8));
+            append(("\n[output lost: " + e.getMessage() + "]").getBytes(StandardCharsets.UTF_8));
         } finally {
             end();
         }

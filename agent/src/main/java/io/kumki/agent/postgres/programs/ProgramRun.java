@@ -1,5 +1,7 @@
 package io.kumki.agent.postgres.programs;
 
+import java.util.regex.Pattern;
+
 /**
  * How a program ended.
  *
@@ -43,12 +45,15 @@ public record ProgramRun(Ending ending, int exitCode, String stdout, String stde
         return last.isEmpty() ? how : how + ": " + last.replace('\n', ' ');
     }
 
-    /** Whether it never printed these words. False if a part of its output may be missing. */
-    public boolean surelyLacks(String words) {
-        boolean whole =
-                stdout.length() + stderr.length() < CapturedOutput.LIMIT / 4
-                        && !output().contains(CapturedOutput.LOST);
-        return ending == Ending.NOT_STARTED
-                || whole && !output().isEmpty() && !output().contains(words);
+    /**
+     * Whether it ended with this error, and never printed these words before. False if a part of
+     * its standard error may be missing.
+     */
+    public boolean failedBefore(String words, Pattern error) {
+        return ending == Ending.EXITED
+                && exitCode == 1
+                && stderr.length() < CapturedOutput.LIMIT / 4
+                && error.matcher(stderr).find()
+                && !stderr.contains(words);
     }
 }

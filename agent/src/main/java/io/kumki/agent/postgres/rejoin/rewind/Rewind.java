@@ -29,6 +29,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -54,6 +55,9 @@ public final class Rewind {
      * The source would compile pg_rewind's query for its files, which takes longer than running it.
      */
     private static final String NO_JIT = " -c jit=off";
+
+    /** Once this has been read, so has all that pg_rewind printed before. */
+    private static final Pattern LAST_ERROR = Pattern.compile("(?m)^pg_rewind: (error|fatal): ");
 
     private static final Logger LOG = LoggerFactory.getLogger(Rewind.class);
 
@@ -230,7 +234,7 @@ public final class Rewind {
         ProgramRun run =
                 Programs.run(
                         call.plus(List.of("--progress")).within(RejoinStep.Limits.REWIND_COPY));
-        if (!run.succeeded() && run.surelyLacks(DryRun.PLANNED)) {
+        if (run.failedBefore(DryRun.PLANNED, LAST_ERROR)) {
             UnfinishedMarker.end(dataDir);
             return unchanged(run, source, leader);
         }
