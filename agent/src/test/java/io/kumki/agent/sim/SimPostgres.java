@@ -596,7 +596,7 @@ final class SimPostgres implements PostgresServer {
     public Future<OperationOutcome.Weighed> weighCopy(Upstream leader) {
         return afterwards(
                 takes(10, 200),
-                () -> new OperationOutcome.Weighed(rejoining.mayCopy(leader), "by chance"));
+                () -> new OperationOutcome.Weighed(rejoining.mayCopy(leader), "chosen at random"));
     }
 
     @Override

@@ -573,7 +573,7 @@ final class SimServer {
         detached = false;
     }
 
-    /** Its upstream refuses the stream, until it is told to follow again. */
+    /** Its upstream refuses the stream, until the agent sets an upstream again. */
     void detach() {
         detached = true;
     }
