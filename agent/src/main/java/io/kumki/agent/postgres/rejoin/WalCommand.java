@@ -18,14 +18,9 @@ public final class WalCommand {
     private WalCommand() {}
 
     /**
-     * One segment of the WAL directory, handed to {@code archive_command} as the server would: by a
-     * shell in the data directory.
+     * Hands a file to {@code archive_command} as the server would, by a shell in the data
+     * directory.
      */
-    public static ProgramCall archiving(String command, String segment, Path dataDir) {
-        return archiving(command, dataDir.resolve("pg_wal").resolve(segment), dataDir);
-    }
-
-    /** The same for a file in another place. */
     public static ProgramCall archiving(String command, Path file, Path dataDir) {
         return call(command, ClusterLinks.name(file), dataDir.relativize(file).toString(), dataDir);
     }

@@ -6,9 +6,7 @@ import io.kumki.agent.postgres.files.StandbySignal;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
-import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
-import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.background.Background;
 import io.kumki.common.background.PeriodicWork;
@@ -74,7 +72,10 @@ public final class BacklogArchiver {
         tries.startIfDue(Duration.ZERO, () -> tryOnce(streams, mine));
     }
 
-    /** Ends the running try, and leaves the rest to the rewind or copy of the stopped server. */
+    /**
+     * Ends the running try after its current file, and leaves the rest to the rewind or copy of the
+     * stopped server.
+     */
     public void putBack() throws IOException {
         cancellation.cancel();
         working.lock();
@@ -183,11 +184,7 @@ public final class BacklogArchiver {
 
     /** Careful commands refuse a file that they archived just before the server was stopped. */
     private boolean archive(String command, Path file, Cancellation mine) throws IOException {
-        ProgramRun run =
-                Programs.run(
-                        WalCommand.archiving(command, file, dataDir())
-                                .within(ReadySegments.ONE)
-                                .cancelledBy(mine));
+        ProgramRun run = ReadySegments.push(dataDir(), command, file);
         if (run.succeeded() || mine.cancelled()) {
             return run.succeeded();
         }

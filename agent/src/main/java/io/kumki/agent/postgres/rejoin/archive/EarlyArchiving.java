@@ -27,7 +27,7 @@ public final class EarlyArchiving {
     /** The leader stops its own uploads once it sees this member, and one may be under way. */
     private static final Duration LEADERS_UPLOAD = Duration.ofSeconds(2);
 
-    /** A slow archive delays the rejoin until this time after the beginning, at most. */
+    /** Once the rejoin waits, no segment is begun later than this after the beginning. */
     private static final Duration PATIENCE = Duration.ofSeconds(10);
 
     private static final Duration STEP = Duration.ofMillis(20);
@@ -75,7 +75,7 @@ public final class EarlyArchiving {
         end(patience.left());
     }
 
-    /** Ends it at once, and waits for that. */
+    /** Ends it after the current segment, and waits for that. */
     public void cancel() throws IOException {
         end(Duration.ZERO);
     }
@@ -85,7 +85,7 @@ public final class EarlyArchiving {
             if (!work.awaitEnd(wait)) {
                 cancellation.cancel();
             }
-            if (!work.awaitEnd(ReadySegments.ONE)) {
+            if (!work.awaitEnd(ReadySegments.ONE.multipliedBy(2))) {
                 throw new IOException("archive_command doesn't end, although it was killed");
             }
         } catch (InterruptedException e) {

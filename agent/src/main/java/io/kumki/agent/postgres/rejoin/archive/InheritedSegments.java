@@ -7,9 +7,7 @@ import io.kumki.agent.postgres.files.SegmentFile;
 import io.kumki.agent.postgres.files.WalSegment;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.ProgramRun;
-import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.HistoryFile;
-import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.dcs.cluster.Lsn;
 import io.kumki.dcs.cluster.TimelineHistory.Entry;
 import java.io.IOException;
@@ -145,11 +143,7 @@ public final class InheritedSegments implements AutoCloseable {
             if (intact) {
                 // a user's script may run pgBackRest, which looks for this beside the file
                 Files.createDirectories(workFile("archive_status"));
-                // not cancelled, because a plain cp would leave half a file
-                ProgramRun run =
-                        Programs.run(
-                                WalCommand.archiving(archive.archiveCommand(), copy, dataDir)
-                                        .within(ReadySegments.ONE));
+                ProgramRun run = ReadySegments.push(dataDir, archive.archiveCommand(), copy);
                 if (!fetches(name, archive, ReadySegments.equalTo(copy))) {
                     throw new IOException(
                             run.succeeded()

@@ -7,13 +7,10 @@ import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
 import io.kumki.agent.postgres.programs.ProgramRun;
-import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.ServerSettings;
-import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.ha.model.LocalServer.ClusterState;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -22,8 +19,6 @@ import java.util.Optional;
  * needs it to have everything.
  */
 public final class LastSegment {
-
-    private static final Duration LIMIT = Duration.ofMinutes(1);
 
     private LastSegment() {}
 
@@ -51,10 +46,8 @@ public final class LastSegment {
                                 control.number("Bytes per WAL segment"))
                         .name();
         ProgramRun run =
-                Programs.run(
-                        WalCommand.archiving(command.get(), segment, dataDir)
-                                .within(LIMIT)
-                                .cancelledBy(cancellation));
+                ReadySegments.push(
+                        dataDir, command.get(), dataDir.resolve("pg_wal").resolve(segment));
         return run.succeeded()
                 ? new OperationResult.Done("archived " + segment)
                 : new OperationResult.Failed(

@@ -8,7 +8,6 @@ import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.WalCommand;
 import io.kumki.agent.time.Deadline;
 import io.kumki.common.files.AtomicFiles;
-import io.kumki.dcs.cluster.Durations;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -65,11 +64,7 @@ public final class ReadySegments {
                 continue;
             }
             Path file = dataDir.resolve("pg_wal").resolve(segment);
-            ProgramRun run =
-                    Programs.run(
-                            WalCommand.archiving(archiveCommand, segment, dataDir)
-                                    .within(Durations.shorter(ONE, deadline.left()))
-                                    .cancelledBy(cancellation));
+            ProgramRun run = push(dataDir, archiveCommand, file);
             if (run.succeeded()
                     || restoreCommand.isPresent()
                             && isThere(dataDir, restoreCommand.get(), file, cancellation)) {
@@ -87,6 +82,14 @@ public final class ReadySegments {
                     .log("segments can't be archived; the rejoin may leave a hole in the archive");
         }
         return left.size();
+    }
+
+    /**
+     * Runs {@code archive_command} for one file. It can't be cancelled, because a plain {@code cp}
+     * would leave half a file, which a careful command then refuses to replace.
+     */
+    static ProgramRun push(Path dataDir, String archiveCommand, Path file) throws IOException {
+        return Programs.run(WalCommand.archiving(archiveCommand, file, dataDir).within(ONE));
     }
 
     /** Whether the archive has this file with the same content. */

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -70,6 +71,25 @@ class ReadySegmentsTest {
         assertThat(archive("false", Optional.of("cp " + archive + "/%f %p"))).isEqualTo(2);
         assertThat(data.resolve("pg_wal").toFile().list())
                 .containsOnly("archive_status", FIRST, SECOND);
+    }
+
+    @Test
+    void aCancellationLeavesNoHalfFileInTheArchive() throws Exception {
+        String slow = "printf 0000 > %1$s/%%f && sleep 1 && cp %%p %1$s/%%f".formatted(archive);
+        Cancellation cancellation = new Cancellation();
+        FutureTask<Integer> left =
+                new FutureTask<>(
+                        () -> ReadySegments.archive(data, slow, Optional.empty(), cancellation));
+        Thread.ofVirtual().start(left);
+        while (Files.notExists(archive.resolve(FIRST))) {
+            Thread.sleep(5);
+        }
+
+        cancellation.cancel();
+
+        assertThat(left.get()).isEqualTo(1);
+        assertThat(archive.resolve(FIRST)).hasContent(FIRST);
+        assertThat(names()).contains(FIRST + ".done", SECOND + ".ready");
     }
 
     private int archive(String command, Optional<String> restoreCommand) throws IOException {
