@@ -94,6 +94,7 @@ public record Rejoin(
                 .withRewindFailures(failures)
                 .withRewindAgainAtNanos(OptionalLong.empty())
                 .withRewound(succeeded)
+                .withCloneFailures(succeeded ? 0 : cloneFailures)
                 .withFailedStarts(succeeded ? 0 : failedStarts)
                 .withRetryAtNanos(retryAt);
     }

@@ -92,26 +92,33 @@ public final class Repair {
             if (copy.isPresent()) {
                 return copy;
             }
-            boolean checkpointDue =
-                    s.cluster()
-                            .leaderMember()
-                            .filter(member -> member.status().checkpointAfterPromoteDue())
-                            .isPresent();
-            return Optional.of(
-                    checkpointDue
-                            ? Decision.of(
-                                            "rejoin.waits-for-checkpoint",
-                                            "the leader hasn't completed a checkpoint on its timeline yet",
-                                            s.memory())
-                                    .after(SOON)
-                            : Decision.of(
-                                    "rejoin.rewinds",
-                                    RejoinStep.REWIND.because(why + tried(failures)),
-                                    WalOrigin.copies(s, s.memory(), Optional.of(leader)),
-                                    new Action.Start(new Operation.Rewind(leader))));
+            return waitsForCheckpoint(s)
+                    .or(() ->
+                            Optional.of(
+                                    Decision.of(
+                                            "rejoin.rewinds",
+                                            RejoinStep.REWIND.because(why + tried(failures)),
+                                            WalOrigin.copies(s, s.memory(), Optional.of(leader)),
+                                            new Action.Start(new Operation.Rewind(leader)))));
         }
         return clone(
                 s, why + (failures > 0 ? "; pg_rewind didn't help" : "; pg_rewind can't be used"));
+    }
+
+    /**
+     * A rewind needs that checkpoint. A base backup would force one, although the leader may be
+     * holding it back to protect its commits first.
+     */
+    private static Optional<Decision> waitsForCheckpoint(Situation s) {
+        return s.cluster()
+                .leaderMember()
+                .filter(member -> member.status().checkpointAfterPromoteDue())
+                .map(_ ->
+                        Decision.of(
+                                        "rejoin.waits-for-checkpoint",
+                                        "the leader hasn't completed a checkpoint on its timeline yet",
+                                        s.memory())
+                                .after(SOON));
     }
 
     /**
@@ -148,18 +155,20 @@ public final class Repair {
                                     new Action.Start(new Operation.WeighCopy(leader, timeline))))
                     .filter(_ -> walToReplay(s, source.get()) >= MUCH_WAL_BYTES);
         }
-        return Optional.of(
-                        Decision.of(
-                                "rejoin.copies-instead-of-rewind",
-                                RejoinStep.CLONE.because(
-                                        why + "; a base backup is quicker than pg_rewind"),
-                                WalOrigin.copies(s, s.memory(), Optional.of(leader)),
-                                new Action.Start(
-                                        new Operation.Clone(
-                                                Optional.of(leader),
-                                                CloneSources.follows(s),
-                                                true,
-                                                ClonePurpose.INSTEAD_OF_REWIND))))
+        return waitsForCheckpoint(s)
+                .or(() ->
+                        Optional.of(
+                                Decision.of(
+                                        "rejoin.copies-instead-of-rewind",
+                                        RejoinStep.CLONE.because(
+                                                why + "; a base backup is quicker than pg_rewind"),
+                                        WalOrigin.copies(s, s.memory(), Optional.of(leader)),
+                                        new Action.Start(
+                                                new Operation.Clone(
+                                                        Optional.of(leader),
+                                                        CloneSources.follows(s),
+                                                        true,
+                                                        ClonePurpose.INSTEAD_OF_REWIND)))))
                 .filter(_ -> rejoin.copyIsQuicker());
     }
 

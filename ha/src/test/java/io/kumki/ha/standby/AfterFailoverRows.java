@@ -16,6 +16,7 @@ import io.kumki.ha.model.LocalServer.ClusterState;
 import io.kumki.ha.model.Rejoin;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.provider.Arguments;
 
@@ -145,6 +146,18 @@ public final class AfterFailoverRows {
                 row("crashed with much WAL", crashed(), WEIGHS),
                 row("crashed with little WAL", crashed().redo(1 << 20), RECOVERS),
                 row("a copy is quicker", weighed(crashed(), 3, true), COPIES),
+                row(
+                        "the copy would force the leader's first checkpoint",
+                        weighed(crashed(), 3, true).change("n1", FollowerRows::checkpointDue),
+                        "rejoin.waits-for-checkpoint"),
+                row(
+                        "a rewind has followed the failed copy of an earlier failover",
+                        weighed(crashed(), 3, true)
+                                .rejoining(it ->
+                                        it.withCloneFailures(1)
+                                                .withRewind(0, true, OptionalLong.empty())
+                                                .withRewound(false)),
+                        COPIES),
                 row("a rewind is quicker", weighed(crashed(), 3, false), RECOVERS),
                 row("the estimate was for another timeline", weighed(crashed(), 2, true), WEIGHS),
                 row(

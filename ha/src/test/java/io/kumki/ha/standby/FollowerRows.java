@@ -529,7 +529,7 @@ public final class FollowerRows {
                 old.leaseId());
     }
 
-    private static Member checkpointDue(Member old) {
+    static Member checkpointDue(Member old) {
         Member.Status status = old.status();
         return new Member(
                 old.name(),

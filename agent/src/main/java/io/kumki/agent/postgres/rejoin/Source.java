@@ -158,6 +158,12 @@ public final class Source {
         }
     }
 
+    public boolean hasChecksums() throws SQLException {
+        try (Connection connection = connect()) {
+            return Sql.exists(connection, "SELECT WHERE current_setting('data_checksums') = 'on'");
+        }
+    }
+
     public int major() throws SQLException {
         try (Connection connection =
                 PgConnections.openReplication(

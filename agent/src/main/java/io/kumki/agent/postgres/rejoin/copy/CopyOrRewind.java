@@ -85,6 +85,9 @@ public record CopyOrRewind(PostgresConfig config, PgPrograms programs) {
                 || DivergenceCheck.missedRecovery(dataDir, timeline, theirs.history())) {
             return rewinds("the leader's timeline doesn't come from the local one by a failover");
         }
+        if (!source.hasChecksums()) {
+            return rewinds("the leader has no data checksums");
+        }
         Lsn leadersEnd = source.walThere(List.of()).flushed();
         Sizes sizes = source.sizes();
         long rewind =

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kumki.agent.postgres.files.ArchiveBacklog;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
+import io.kumki.agent.postgres.programs.ProgramRun;
+import io.kumki.agent.postgres.programs.Programs;
 import io.kumki.agent.postgres.rejoin.Poll;
 import io.kumki.agent.postgres.rejoin.TestServer;
 import io.kumki.agent.postgres.rejoin.archive.EarlyArchiving;
@@ -66,6 +68,7 @@ class QuickerCopyIT {
             Files.createFile(Files.createDirectory(archive).resolve(refused + ".refused"));
 
             assertThat(weigh(a, b)).matches(Weighed::copies);
+            aLeaderWithoutChecksumsIsNotCopied(a, b);
             aFailedCopyChangesNothing(a, b);
             assertThat(copy(a, b)).isInstanceOf(OperationResult.Done.class);
 
@@ -102,6 +105,27 @@ class QuickerCopyIT {
                                 ClonePurpose.INSTEAD_OF_REWIND))
                 .isInstanceOf(OperationResult.Done.class);
         return clone.run(Optional.of(leader.asUpstream()), true, NEVER);
+    }
+
+    private static void aLeaderWithoutChecksumsIsNotCopied(TestServer server, TestServer leader)
+            throws Exception {
+        checksums(leader, "--disable");
+        assertThat(weigh(server, leader).reason()).contains("the leader has no data checksums");
+        checksums(leader, "--enable");
+    }
+
+    private static void checksums(TestServer server, String option) throws Exception {
+        server.stop("fast");
+        assertThat(
+                        Programs.run(
+                                server.programs()
+                                        .call(
+                                                "pg_checksums",
+                                                option,
+                                                "--no-sync",
+                                                server.dataDir.toString())))
+                .matches(ProgramRun::succeeded);
+        server.start();
     }
 
     /** The leader has a page whose checksum is wrong, so this member has the better copy. */
