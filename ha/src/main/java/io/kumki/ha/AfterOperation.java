@@ -132,7 +132,11 @@ public final class AfterOperation {
             case Operation.Promote() ->
                     done
                             ? memory.inElection(it -> it.withYieldUntilNanos(OptionalLong.empty()))
-                                    .inLeader(it -> it.withPromotedNanos(OptionalLong.of(nowNanos)))
+                                    // after a major upgrade, the timeline's number may have been
+                                    // used before
+                                    .inLeader(it ->
+                                            it.withPromotedNanos(OptionalLong.of(nowNanos))
+                                                    .withCheckpointedTimeline(0))
                             : promotionFailed(memory, outcome, ttl, nowNanos);
             case Operation.StepDown _ ->
                     memory.inLeader(it ->

@@ -381,4 +381,18 @@ class MemoryUpdateTest {
         stamps.put(name, nanos);
         return stamps;
     }
+
+    /** A major upgrade begins with timeline 1 again. */
+    @Test
+    void aPromotionNeedsItsCheckpointEvenIfTheTimelinesNumberWasUsedBefore() {
+        Memory after =
+                AfterOperation.of(
+                        Memory.FRESH.inLeader(it -> it.withCheckpointedTimeline(2)),
+                        new Situation.Ongoing(new Operation.Promote(), NOW, Optional.empty()),
+                        new OperationOutcome.Done(""),
+                        ofSeconds(30),
+                        NOW);
+
+        assertThat(after.leader().checkpointedTimeline()).isZero();
+    }
 }

@@ -533,6 +533,7 @@ final class ServerOperations {
             });
         } else if (!(promoted instanceof OperationResult.Postponed)) {
             LimitedFetch.useArchive(installation.dataDir());
+            configuration.resumeWalRecycling();
         }
         return promoted;
     }

@@ -435,9 +435,14 @@ class ScriptsIT {
                 pg.server.applyConfiguration(
                         withScripts(Optional.of(script("pre", "exit 1")), Optional.empty())));
 
+        pg.server.pauseWalRecycling();
+        expectDone(pg.server.setSynchronousStandbyNames(Optional.of("")));
+        pg.observeUntil(_ -> pg.query("SHOW wal_recycle").equals("off"));
+
         OperationResult result = await(pg.server.promote(LIMIT, new Cancellation()));
 
         assertThat(result).hasToString("Failed[reason=pre_promote failed: exit code 1]");
+        pg.observeUntil(_ -> pg.query("SHOW wal_recycle").equals("on"));
         assertThat(pg.observe().standby()).isTrue();
     }
 

@@ -191,7 +191,8 @@ public final class PromotionRules {
         if (Requests.askedToStepDown(s).isEmpty()
                 && CleanRelease.leader(s).isEmpty()
                 && s.self().rejoin().canRewind()) {
-            actions.addFirst(new Action.PauseWalRecycling());
+            // the last step writes the settings, and those before it may fail
+            actions.add(actions.size() - 1, new Action.PauseWalRecycling());
         }
         CleanRelease.removal(s).ifPresent(actions::addFirst);
         if (s.server().health().damagedWal().isPresent()) {
