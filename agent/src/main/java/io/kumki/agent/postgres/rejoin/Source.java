@@ -18,6 +18,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -323,6 +324,20 @@ public final class Source {
                             .map(Lsn::parse)
                             .orElseThrow(() -> new SQLException(upstream + " has no position")),
                     row.get(1));
+        }
+    }
+
+    /** The size of each file in the source's {@code pg_wal}, by its name. */
+    public Map<String, Long> walFiles() throws SQLException {
+        try (Connection connection = connect()) {
+            Map<String, Long> sizes = new TreeMap<>();
+            for (List<Optional<String>> row :
+                    Sql.textRows(
+                            connection,
+                            "SELECT name, (pg_stat_file('pg_wal/' || name, true)).size FROM pg_ls_dir('pg_wal', true, false) name")) {
+                sizes.put(row.get(0).orElseThrow(), row.get(1).map(Long::parseLong).orElse(0L));
+            }
+            return sizes;
         }
     }
 

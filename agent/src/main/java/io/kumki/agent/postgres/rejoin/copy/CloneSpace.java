@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  * Checks that a copy has room, before anything is changed. Each volume must hold its share of the
  * source's tablespaces, and preferably also the old data until the copy is complete.
  */
-final class CloneSpace {
+public final class CloneSpace {
 
     /** The WAL that streams in while the copy is made: at least two segments. */
     private static final long LOG_BYTES = 32L << 20;
@@ -35,7 +35,7 @@ final class CloneSpace {
     private static final int UNIT = 1024;
 
     /** Files take less space there than their size, so too little room is only a warning. */
-    private static final Set<String> COMPRESSING = Set.of("zfs", "btrfs", "bcachefs", "f2fs");
+    public static final Set<String> COMPRESSING = Set.of("zfs", "btrfs", "bcachefs", "f2fs");
 
     private static final Logger LOG = LoggerFactory.getLogger(CloneSpace.class);
 
@@ -183,7 +183,7 @@ final class CloneSpace {
     }
 
     /** For people: {@code 1.5 GB}. */
-    static String text(long bytes) {
+    public static String text(long bytes) {
         double value = bytes;
         List<String> units = List.of("bytes", "kB", "MB", "GB", "TB");
         int unit = 0;

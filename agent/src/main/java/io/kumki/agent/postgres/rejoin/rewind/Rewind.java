@@ -129,6 +129,10 @@ public final class Rewind {
             if (early.isPresent()) {
                 return new OperationResult.Postponed(early.get());
             }
+            Optional<String> full = RewindSpace.lacking(current.files().dataDir(), source);
+            if (full.isPresent()) {
+                return new OperationResult.Failed(full.get());
+            }
             try (PgPass.Temporary passwords = source.rewindPasswords()) {
                 return rewind(current, old, source, passwords, leader, cancellation);
             }
