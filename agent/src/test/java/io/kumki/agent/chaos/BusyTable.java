@@ -4,12 +4,10 @@ import io.kumki.agent.chaos.BusyTrial.Extra;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.SQLException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Queue;
 import java.util.SequencedMap;
 
 /**
@@ -30,22 +28,26 @@ final class BusyTable {
                 new BusyResults(busy.results().orElse(options.home().resolve("logs/trials.jsonl")));
     }
 
-    /** A failure ends the trials of its product. The run fails once the others are measured. */
+    /**
+     * The products take turns, each time with a new cluster, because a machine's speed drifts. A
+     * failure ends only its turn, and fails the run at the end.
+     */
     void run() throws IOException {
         System.out.println("each trial is added to " + results.file());
         List<String> failures = new ArrayList<>();
-        for (Options.Product product :
-                busy.samples() > 0 ? busy.products() : List.<Options.Product>of()) {
-            Options own = options.forProduct(product);
-            ChaosCluster cluster = new ChaosCluster(own);
-            try {
-                measure(cluster, own);
-            } catch (IllegalStateException | SQLException broken) {
-                failures.add(own.product() + ": " + broken);
-                System.out.println(failures.getLast() + "\n" + cluster.describe());
+        for (int round = 0; round < busy.samples(); round++) {
+            for (Options.Product product : busy.products()) {
+                Options own = options.forProduct(product);
+                ChaosCluster cluster = new ChaosCluster(own);
+                try {
+                    measure(cluster, own, round);
+                } catch (IllegalStateException | SQLException broken) {
+                    failures.add(own.product() + ": " + broken);
+                    System.out.println(failures.getLast() + "\n" + cluster.describe());
+                }
+                cluster.sites.clear();
+                Hosts.run("rm", "-rf", own.home().toString());
             }
-            cluster.sites.clear();
-            Hosts.run("rm", "-rf", own.home().toString());
         }
         System.out.print(results.table());
         if (!commits.isEmpty()) {
@@ -57,7 +59,8 @@ final class BusyTable {
         }
     }
 
-    private void measure(ChaosCluster cluster, Options own) throws SQLException, IOException {
+    private void measure(ChaosCluster cluster, Options own, int round)
+            throws SQLException, IOException {
         String product = own.product();
         cluster.startForClients();
         ChaosNode first = cluster.awaitComplete();
@@ -65,30 +68,24 @@ final class BusyTable {
             BusyRepository.of(own).createStanza(first);
         }
         BusyData.createTables(first, busy.scale());
-        Queue<Extra> extras = new ArrayDeque<>(List.of(Extra.CHART));
-        if (busy.restores() && !first.runsPatroni()) {
-            extras.add(Extra.RESTORE);
+        Extra ofDeath = round == 0 ? Extra.CHART : Extra.NOTHING;
+        if (round == 1 && busy.restores() && !first.runsPatroni()) {
+            ofDeath = Extra.RESTORE;
         }
         for (BusyFault fault : busy.faults()) {
             if (fault == BusyFault.DIES_WITH_MANY_FILES) {
                 BusyData.createFiles(cluster.awaitComplete(), busy.files());
             }
-            for (int i = 0; i < busy.samples(); i++) {
-                TableFault.Cast cast = settle(cluster, fault);
-                Extra extra =
-                        fault == BusyFault.DIES && !extras.isEmpty()
-                                ? extras.remove()
-                                : Extra.NOTHING;
-                BusyTrial trial = new BusyTrial(fault, cast, own);
-                Map<BusyFigure, Double> figures = trial.run(extra);
-                results.add(fault, busy.scale(), product, figures);
-                if (extra == Extra.CHART) {
-                    commits.put(product, trial.chart());
-                }
-                for (BusyFigure harm : List.of(BusyFigure.LOST_ROWS, BusyFigure.STALE_ANSWERS)) {
-                    if (figures.getOrDefault(harm, 0.0) > 0) {
-                        throw new IllegalStateException(harm.title + ": " + figures.get(harm));
-                    }
+            Extra extra = fault == BusyFault.DIES ? ofDeath : Extra.NOTHING;
+            BusyTrial trial = new BusyTrial(fault, settle(cluster, fault), own);
+            Map<BusyFigure, Double> figures = trial.run(extra);
+            results.add(fault, busy.scale(), product, figures);
+            if (extra == Extra.CHART) {
+                commits.put(product, trial.chart());
+            }
+            for (BusyFigure harm : List.of(BusyFigure.LOST_ROWS, BusyFigure.STALE_ANSWERS)) {
+                if (figures.getOrDefault(harm, 0.0) > 0) {
+                    throw new IllegalStateException(harm.title + ": " + figures.get(harm));
                 }
             }
             if (fault == BusyFault.DIES_WITH_MANY_FILES && fault != busy.faults().getLast()) {
