@@ -2,6 +2,7 @@ package io.kumki.agent.postgres.settings;
 
 import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
+import io.kumki.agent.postgres.files.VolumeFlush;
 import io.kumki.dcs.cluster.ControlledParameters;
 import io.kumki.dcs.cluster.ParameterChange;
 import java.util.ArrayList;
@@ -42,6 +43,9 @@ public final class ServerParameters {
         if (installation.major() >= 13) {
             // the bound values of a logged statement may be passwords or personal data
             defaults.putIfAbsent("log_parameter_max_length", "0");
+        }
+        if (installation.major() >= 14 && VolumeFlush.suits(installation.dataDir())) {
+            defaults.putIfAbsent(VolumeFlush.PARAMETER, "syncfs");
         }
         return defaults;
     }

@@ -5,6 +5,7 @@ import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.DataDirectories;
 import io.kumki.agent.postgres.files.DataModes;
 import io.kumki.agent.postgres.files.PostmasterPid;
+import io.kumki.agent.postgres.files.VolumeFlush;
 import io.kumki.agent.postgres.files.VolumeLock;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
@@ -131,6 +132,12 @@ public final class SingleUserRecovery {
         options.add(
                 (DataDirectories.major(dataDir) >= 13 ? "wal_keep_size=" : "wal_keep_segments=")
                         + KEEP_ALL);
+        // the settings may have been written when there were fewer files
+        if (DataDirectories.major(dataDir) >= 14
+                && !current.parameters().containsKey(VolumeFlush.PARAMETER)
+                && VolumeFlush.suits(dataDir)) {
+            options.add(VolumeFlush.PARAMETER + "=syncfs");
+        }
         for (String option : options) {
             arguments.add("-c");
             arguments.add(option);

@@ -4,6 +4,7 @@ import io.kumki.agent.config.PostgresConfig;
 import io.kumki.agent.postgres.files.ControlFile;
 import io.kumki.agent.postgres.files.CoveredServerMarker;
 import io.kumki.agent.postgres.files.DataModes;
+import io.kumki.agent.postgres.files.VolumeFlush;
 import io.kumki.agent.postgres.programs.Cancellation;
 import io.kumki.agent.postgres.programs.OperationResult;
 import io.kumki.agent.postgres.programs.PgPrograms;
@@ -234,16 +235,22 @@ public final class Rewind {
 
     private static OperationResult overwrite(
             Path dataDir, ProgramCall call, Source source, Upstream leader) throws IOException {
+        boolean flushesVolumes = VolumeFlush.suits(dataDir);
+        List<String> options =
+                flushesVolumes ? List.of("--progress", "--no-sync") : List.of("--progress");
         UnfinishedMarker.beginRewind(dataDir);
-        ProgramRun run =
-                Programs.run(
-                        call.plus(List.of("--progress")).within(RejoinStep.Limits.REWIND_COPY));
+        ProgramRun run = Programs.run(call.plus(options).within(RejoinStep.Limits.REWIND_COPY));
         if (run.failedBefore(DryRun.PLANNED, LAST_ERROR)) {
             UnfinishedMarker.end(dataDir);
             return unchanged(run, source, leader);
         }
-        if (!run.succeeded()) {
-            return failed(run, leader, "; the data directory is unusable now");
+        ProgramRun last =
+                run.succeeded() && flushesVolumes
+                        ? Programs.run(
+                                VolumeFlush.call(dataDir).within(RejoinStep.Limits.REWIND_COPY))
+                        : run;
+        if (!last.succeeded()) {
+            return failed(last, leader, "; the data directory is unusable now");
         }
         // as a primary, it would write on the source's timeline
         AtomicFiles.replace(dataDir.resolve("standby.signal"), "", AtomicFiles.Access.in(dataDir));
