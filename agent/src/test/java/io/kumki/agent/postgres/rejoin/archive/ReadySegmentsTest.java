@@ -3,6 +3,7 @@ package io.kumki.agent.postgres.rejoin.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kumki.agent.postgres.programs.Cancellation;
+import io.kumki.agent.postgres.rejoin.Poll;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -75,15 +76,13 @@ class ReadySegmentsTest {
 
     @Test
     void aCancellationLeavesNoHalfFileInTheArchive() throws Exception {
-        String slow = "printf 0000 > %1$s/%%f && sleep 1 && cp %%p %1$s/%%f".formatted(archive);
+        String slow = "printf 0000 > %1$s/%%f && sleep 2 && cp %%p %1$s/%%f".formatted(archive);
         Cancellation cancellation = new Cancellation();
         FutureTask<Integer> left =
                 new FutureTask<>(
                         () -> ReadySegments.archive(data, slow, Optional.empty(), cancellation));
         Thread.ofVirtual().start(left);
-        while (Files.notExists(archive.resolve(FIRST))) {
-            Thread.sleep(5);
-        }
+        Poll.until("the upload has begun", () -> archive.resolve(FIRST), Files::exists);
 
         cancellation.cancel();
 
